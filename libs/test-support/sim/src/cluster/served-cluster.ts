@@ -105,14 +105,14 @@ export class ServedCluster {
     return host;
   }
 
-  /** Returns a channel that connects on demand. `serve` wraps the gateway's handler. */
+  /** Returns a channel that connects on demand. `serve` wraps the server's handler. */
   dial(
     client: Host,
-    gatewayName: string,
+    serverName: string,
     serve: (router: CallHandler) => CallHandler,
   ): Channel & { close(): void } {
-    const found = this.gateways.find(({ host }) => host.name === gatewayName);
-    const { host, handler } = assertDefined(found, 'the name of a gateway');
+    const found = [...this.gateways, ...this.members].find(({ host }) => host.name === serverName);
+    const { host, handler } = assertDefined(found, 'the name of a gateway or member');
     const options = { creditBytes: CREDIT_BYTES, peer: client.name };
     const { links } = this.#context;
     let open: CallConnection | null = null;

@@ -6,9 +6,9 @@
  * Its monotonic clock has its own rate and keeps running during a pause.
  */
 import { type Scheduler, assert, assertLt } from '@conclave/base';
-import { DriftingClock } from '../../clock.js';
 import type { VirtualTime } from '../virtual-time.js';
 import type { Trace } from '../trace.js';
+import { ProcessClock, Processor } from './processor.js';
 
 /** The duration of an event-loop iteration. It is constant, so a process's tasks stay in order. */
 const ITERATION_MS = 0.02;
@@ -26,7 +26,8 @@ export interface HostPorts {
 
 export class Host {
   readonly name: string;
-  readonly clock: DriftingClock;
+  readonly processor: Processor;
+  readonly clock: ProcessClock;
   readonly scheduler: Scheduler;
   readonly #ports: HostPorts;
   #generation = 0;
@@ -36,7 +37,8 @@ export class Host {
   constructor(name: string, driftPpm: number, ports: HostPorts) {
     this.name = name;
     this.#ports = ports;
-    this.clock = new DriftingClock(ports.time, driftPpm, WALL_MS);
+    this.processor = new Processor(ports.time);
+    this.clock = new ProcessClock(this.processor, driftPpm, WALL_MS);
     this.scheduler = { yieldTo: (task) => this.after(ITERATION_MS, task) };
   }
 
@@ -83,8 +85,13 @@ export class Host {
     for (const task of backlog) this.scheduler.yieldTo(task);
   }
 
-  /** Runs `task` in process `generation`: now, after its pause, or never if it has died. */
+  /** Runs `task` in process `generation`: now, after its work or pause, or never if it has died. */
   deliver(generation: number, task: () => void): void {
+    if (this.processor.isBusy) this.processor.enqueue(() => this.#run(generation, task));
+    else this.#run(generation, task);
+  }
+
+  #run(generation: number, task: () => void): void {
     if (generation !== this.#generation || this.#state === 'down') return;
     if (this.#state === 'paused') {
       assertLt(this.#backlog.length, BACKLOG_MAX, 'Host: bound of what waits for a process');
@@ -101,7 +108,7 @@ export class Host {
   /** Schedules a task in the current process. */
   after(delayMs: number, task: () => void): void {
     const generation = this.#generation;
-    this.#ports.time.after(delayMs, () => this.deliver(generation, task));
+    this.#ports.time.after(this.processor.aheadMs + delayMs, () => this.deliver(generation, task));
   }
 
   /** Like `after`, but returns a function that cancels the task. */
