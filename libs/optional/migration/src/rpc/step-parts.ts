@@ -5,7 +5,7 @@
 import { ImportRequest, ImportStep } from '@conclave/wire';
 
 /** The leases or versions in one entry. A part of FOLLOW also includes the rest of its last revision. */
-export const PART_ITEMS = 4_096;
+export const PART_ITEMS = 1_024;
 
 /** Returns steps that have the effect of `request` if they are applied in order. */
 export function splitStep(request: ImportRequest): ImportRequest[] {
