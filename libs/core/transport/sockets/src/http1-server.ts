@@ -6,11 +6,12 @@
  * hook declines is served as an ordinary request (RFC 9110 section 7.8), because some clients offer
  * `h2c` with every request.
  */
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 
 import { timerMs } from '@conclave/base';
+import { Http1Backpressure } from './http1-backpressure.js';
 
 export interface Http1Limits {
   /** The size of the request line and headers. Larger requests get 431. */
@@ -51,6 +52,17 @@ const errorResponse = (status: string): string =>
 const BAD_REQUEST = errorResponse('400 Bad Request');
 const TOO_LARGE = errorResponse('431 Request Header Fields Too Large');
 
+const TOO_MANY_REQUESTS = 429;
+
+function responseClass(backpressure: Http1Backpressure): typeof ServerResponse {
+  return class<Request extends IncomingMessage> extends ServerResponse<Request> {
+    override writeHead(status: number, ...rest: unknown[]): this {
+      if (status === TOO_MANY_REQUESTS && backpressure.isBusy) this.shouldKeepAlive = false;
+      return super.writeHead(status, ...(rest as []));
+    }
+  };
+}
+
 export class Http1Server {
   readonly #server: Server;
   readonly #limits: Http1Limits;
@@ -60,6 +72,7 @@ export class Http1Server {
    * Open sockets and their requests. The first request is in progress, and the others are queued.
    */
   readonly #connections = new Map<Duplex, Exchange[]>();
+  readonly #backpressure = new Http1Backpressure((socket) => this.#start(socket));
   #isShuttingDown = false;
   #whenEmpty: (() => void) | null = null;
 
@@ -70,6 +83,7 @@ export class Http1Server {
     const serverOptions = {
       maxHeaderSize: this.#limits.headerBytesMax,
       noDelay: true,
+      ServerResponse: responseClass(this.#backpressure),
       // Node.js 26 consumes the body of an upgrade request, which then could not be served again.
       shouldUpgradeCallback: ({ method, headers }: IncomingMessage): boolean =>
         method === 'GET' && headers.upgrade?.toLowerCase() !== 'h2c',
@@ -96,6 +110,11 @@ export class Http1Server {
 
   /** Takes ownership of a socket whose next byte starts a request. */
   accept(socket: Socket): void {
+    // The streams of HTTP/2 arrive as in-process sockets, and have their own backpressure.
+    if (!(socket instanceof Socket && this.#backpressure.defers(socket))) this.#start(socket);
+  }
+
+  #start(socket: Socket): void {
     if (this.#isShuttingDown) {
       socket.destroy();
       return;
@@ -113,6 +132,7 @@ export class Http1Server {
   /** Closes idle connections now, and busy ones after their response or after `graceMs`. */
   shutdown(graceMs: number, done: () => void): void {
     this.#isShuttingDown = true;
+    this.#backpressure.close();
     for (const [socket, requests] of this.#connections) if (requests.length === 0) socket.destroy();
     if (this.#connections.size === 0) {
       setImmediate(done);
@@ -141,6 +161,7 @@ export class Http1Server {
       socket.destroy();
       return;
     }
+    this.#backpressure.requestReceived();
     request.on('error', () => undefined);
     response.on('error', () => undefined);
     response.once('close', () => this.#onResponseClosed(socket));

@@ -6,6 +6,7 @@
  */
 import { once } from 'node:events';
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
+import { AcceptBacklog, BACKLOG_MAX } from './accept-backlog.js';
 
 /** System calls that Node.js does not expose. */
 export interface SocketCalls {
@@ -27,14 +28,36 @@ export interface ListeningSocket {
   close(): void;
 }
 
-/** The kernel lowers this to `net.core.somaxconn`. */
-const BACKLOG = 65_535;
 export const ACCEPTS_PER_ITERATION = 16;
 /**
  * The idle time before keepalive probes, without `SocketCalls`. Node.js gives up after 10 probes, one
  * second apart, so they start late. etcd drops a client that has vanished after 165 s.
  */
 const KEEPALIVE_IDLE_MS = 155_000;
+
+/** The interval at which a short queue grows again if no connections arrive. */
+const IDLE_CHECK_MS = 500;
+
+/** Returns a function that records a new connection, and returns false if it must be closed. */
+function limitBacklog(server: Server & { _handle?: { listen(backlog: number): void } | null }): (socket: Socket) => boolean {
+  const backlog = new AcceptBacklog((size) => server._handle?.listen(size));
+  let batch = 0;
+  let timer: NodeJS.Timeout | undefined;
+  const endBatch = (): void => {
+    backlog.batchEnded(batch, batch >= ACCEPTS_PER_ITERATION, performance.now());
+    batch = 0;
+    clearTimeout(timer);
+    if (backlog.isShort) timer = setTimeout(endBatch, IDLE_CHECK_MS).unref();
+  };
+  function onClose(this: Socket): void {
+    if (this.bytesRead > 0 && this.bytesWritten === 0) backlog.unanswered++;
+  }
+  return (socket) => {
+    if (batch++ === 0) setImmediate(endBatch);
+    socket.on('close', onClose);
+    return !backlog.isDiscarding;
+  };
+}
 
 /** Resolves once connections are accepted. */
 export async function openListeningSocket(
@@ -45,11 +68,13 @@ export async function openListeningSocket(
   let hasKeepalive = false;
   const create = (): Server =>
     createServer({ noDelay: true }, (socket) => {
+      if (!admit(socket)) return void socket.destroy();
       if (!hasKeepalive) socket.setKeepAlive(true, KEEPALIVE_IDLE_MS);
       events.accepted(socket);
     });
   const first = create();
-  await once(first.listen({ ...at, backlog: BACKLOG }), 'listening');
+  const admit = limitBacklog(first);
+  await once(first.listen({ ...at, backlog: BACKLOG_MAX }), 'listening');
   const servers = [first];
   const address = first.address();
   const port = typeof address === 'object' ? (address?.port ?? 0) : 0;
@@ -59,7 +84,7 @@ export async function openListeningSocket(
     while (servers.length < ACCEPTS_PER_ITERATION) {
       const copy = calls.duplicate(fd);
       if (copy < 0) break;
-      servers.push(create().listen({ fd: copy }, BACKLOG));
+      servers.push(create().listen({ fd: copy }, BACKLOG_MAX));
     }
   }
   for (const server of servers) server.on('error', events.acceptFailed);

@@ -16,7 +16,7 @@ import { type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 import { type AddressRule } from './address-rule.js';
 import { closeWithHttpError } from '../close-with-http-error.js';
 import { addressOf, identify } from '../peer-identity.js';
-import { HandshakeQueue } from './handshake-queue.js';
+import { ConnectionQueue } from '../connection-queue.js';
 import { PresentedChains } from './peer-chain.js';
 import type { Tls, TlsContext } from './tls.js';
 import { AccessError } from '../x509/verify-chain.js';
@@ -53,7 +53,7 @@ export class Handshakes {
   /** Keyed by address, oldest first. */
   readonly #open = new Map<string, PendingHandshake>();
   readonly #chains = new PresentedChains();
-  readonly #queue = new HandshakeQueue<Socket>({
+  readonly #queue = new ConnectionQueue<Socket>({
     nowMs: () => performance.now(),
     start: (socket) => this.#begin(socket),
     left: (socket) => this.#logRejection(addressOf(socket), DISCONNECTED),

@@ -1,12 +1,12 @@
 import { PassThrough } from 'node:stream';
 import { setImmediate as nextIteration } from 'node:timers/promises';
-import { ACCEPTS_PER_ITERATION } from '../listening-socket.js';
-import { HandshakeQueue } from './handshake-queue.js';
+import { ACCEPTS_PER_ITERATION } from './listening-socket.js';
+import { ConnectionQueue } from './connection-queue.js';
 
 /** Ten clients each send their number, and then a dot. Returns the input of the started handshakes. */
 async function serve(waitedMs: number, leaving: readonly number[] = []): Promise<string> {
   let [nowMs, started, left] = [0, '', 0];
-  const queue = new HandshakeQueue<PassThrough>({
+  const queue = new ConnectionQueue<PassThrough>({
     nowMs: () => nowMs,
     start: (socket) => (started += String(socket.read())),
     left: () => left++,
@@ -44,7 +44,7 @@ test.each([
   'with %i arrivals per iteration, the first handshake starts in iteration %i',
   async (arrivals, expected) => {
     const start = jest.fn();
-    const queue = new HandshakeQueue<PassThrough>({ nowMs: () => 0, start, left() {} });
+    const queue = new ConnectionQueue<PassThrough>({ nowMs: () => 0, start, left() {} });
     let iterations = 0;
     for (; start.mock.calls.length === 0 && iterations < 20; iterations++) {
       for (let i = 0; i < arrivals; i++) queue.add(new PassThrough());
