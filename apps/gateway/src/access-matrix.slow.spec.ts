@@ -68,7 +68,7 @@ function effects({ running: { machine } }: MiniMember): object {
   return {
     revisions: [store.revision, store.compactRevision, auth.revision, v2StoreOf(machine).index],
     members: members.map(({ id, peerURLs, isLearner }) => [id, peerURLs, isLearner]),
-    others: [auth.enabled, alarms, leases.size, quotas.hasPriorities, importPhase, upgrade.isHeld],
+    others: [auth.enabled, alarms, leases.size, quotas.priorities, importPhase, upgrade.isHeld],
   };
 }
 

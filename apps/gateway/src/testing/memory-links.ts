@@ -65,7 +65,9 @@ export class MemoryLinks {
     const [client, server] = this.#connect(side.handler, owner);
     owner.up(client);
     const report = (): MembersFrame =>
-      this.isEarlierGateway ? { ...side.members(), isAuthEnabled: undefined } : side.members();
+      this.isEarlierGateway
+        ? { ...side.members(), isAuthEnabled: undefined, priorities: undefined }
+        : side.members();
     this.#links.set(member, { server, report });
   }
 

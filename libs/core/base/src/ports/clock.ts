@@ -16,7 +16,7 @@ export interface Scheduler {
   yieldTo(task: () => void): void;
   /** Implements `yieldToBackground`. A scheduler with a virtual clock does not need it. */
   background?(slice: () => void): void;
-  /** If requests keep arriving faster than the process reads them, how long the current one has waited. Otherwise 0. */
+  /** How long the current request was unread, or 0 unless input keeps arriving faster than it is read. */
   readonly inputBacklogMs?: number;
 }
 

@@ -28,8 +28,9 @@ test('starts handshakes in order, with all their input', async () => {
   expect(await serve(100)).toBe('0.1.2.3.4.5.6.7.8.9.');
 });
 
-test('starts the newest first after a long wait, and still serves the oldest', async () => {
-  expect(await serve(1_000)).toBe('9.8.7.6.5.4.3.2.1.0.');
+test('starts the newest first only if a client has left after a long wait', async () => {
+  expect(await serve(1_000)).toBe('0.1.2.3.4.5.6.7.8.9.');
+  expect(await serve(1_000, [0])).toBe('9.8.7.6.5.4.3.2.1.');
 });
 
 test('starts no handshake for a client that has left', async () => {
@@ -39,7 +40,7 @@ test('starts no handshake for a client that has left', async () => {
 
 test.each([
   [ACCEPTS_PER_ITERATION - 1, 1],
-  [ACCEPTS_PER_ITERATION, 17],
+  [ACCEPTS_PER_ITERATION, 3],
 ])(
   'with %i arrivals per iteration, the first handshake starts in iteration %i',
   async (arrivals, expected) => {
@@ -54,3 +55,16 @@ test.each([
     expect(iterations).toBe(expected);
   },
 );
+
+test('the only connection of an address overtakes a backlog, but does not starve it', async () => {
+  let order = '';
+  const queue = new ConnectionQueue<PassThrough & { remoteAddress: string }>({
+    nowMs: () => 0,
+    start: ({ remoteAddress }) => (order += remoteAddress),
+    left() {},
+  });
+  for (const remoteAddress of 'xxxxxabcde')
+    queue.add(Object.assign(new PassThrough(), { remoteAddress }));
+  while (!queue.isEmpty) await nextIteration();
+  expect(order).toBe('xabxcdexxx');
+});

@@ -33,7 +33,9 @@ export interface ConnectionQueuePorts<Socket> {
   left(socket: Socket): void;
 }
 
-export class ConnectionQueue<Socket extends Duplex & { readonly remoteAddress?: string | undefined }> {
+export class ConnectionQueue<
+  Socket extends Duplex & { readonly remoteAddress?: string | undefined },
+> {
   readonly #ports: ConnectionQueuePorts<Socket>;
   /** The first connection of each address, and the others, oldest first. Up to `#left` were destroyed. */
   #first: Waiting<Socket>[] = [];
@@ -76,7 +78,11 @@ export class ConnectionQueue<Socket extends Duplex & { readonly remoteAddress?: 
     socket.on('data', onData).on('end', onEnd).on('close', onClose).resume();
     this.#arrivals++;
     if (this.isEmpty) setImmediate(() => this.#startSome());
-    (this.#count(address, 1) === 1 ? this.#first : this.#others).push({ socket, sinceMs, stopReading });
+    (this.#count(address, 1) === 1 ? this.#first : this.#others).push({
+      socket,
+      sinceMs,
+      stopReading,
+    });
   }
 
   close(): void {
@@ -110,7 +116,9 @@ export class ConnectionQueue<Socket extends Duplex & { readonly remoteAddress?: 
       const isReserved = starts === 1 && this.#others.length > 0;
       const waiting = this.#first.length === 0 || isReserved ? this.#others : this.#first;
       const isLong = nowMs - (waiting[0]?.sinceMs ?? 0) > LONG_WAIT_MS;
-      const next = (isLong && nowMs < this.#newestFirstUntilMs ? waiting.pop() : waiting.shift()) as Waiting<Socket>;
+      const next = (
+        isLong && nowMs < this.#newestFirstUntilMs ? waiting.pop() : waiting.shift()
+      ) as Waiting<Socket>;
       if (next.socket.destroyed) continue;
       starts--;
       next.stopReading();

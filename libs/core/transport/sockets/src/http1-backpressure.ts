@@ -31,7 +31,8 @@ export class Http1Backpressure {
     if (this.#iterationStartMs === null) {
       this.#iterationStartMs = nowMs;
       setImmediate(() => (this.#iterationStartMs = null));
-    } else if (nowMs - this.#iterationStartMs > LONG_ITERATION_MS) this.#busyUntilMs = nowMs + BUSY_MS;
+    } else if (nowMs - this.#iterationStartMs > LONG_ITERATION_MS)
+      this.#busyUntilMs = nowMs + BUSY_MS;
   }
 
   get isBusy(): boolean {

@@ -39,7 +39,9 @@ const KEEPALIVE_IDLE_MS = 155_000;
 const IDLE_CHECK_MS = 500;
 
 /** Returns a function that records a new connection, and returns false if it must be closed. */
-function limitBacklog(server: Server & { _handle?: { listen(backlog: number): void } | null }): (socket: Socket) => boolean {
+function limitBacklog(
+  server: Server & { _handle?: { listen(backlog: number): void } | null },
+): (socket: Socket) => boolean {
   const backlog = new AcceptBacklog((size) => server._handle?.listen(size));
   let batch = 0;
   let timer: NodeJS.Timeout | undefined;

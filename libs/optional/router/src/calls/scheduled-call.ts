@@ -39,7 +39,7 @@ export function createSchedulers(
   return { get: create('get'), list: create('list'), login: create('login'), write };
 }
 
-/** How long a call may take, including its wait. A write without a deadline may be waiting for a slow link. */
+/** How long a call may take, including its wait. A write without a deadline may have a slow link. */
 export function queueTimeoutMs(
   options: RouterOptions,
   type: RequestType,

@@ -1,4 +1,4 @@
-/** Which reads a member and a gateway schedule, and for how long those count as in progress. */
+/** Which calls a member and a gateway schedule, and for how long those count as in progress. */
 import {
   type CallHandler,
   EMPTY_METADATA,
@@ -8,7 +8,15 @@ import {
   encodeUtf8,
   peerAt,
 } from '@conclave/base';
-import { KvService, LockService, RangeRequest } from '@conclave/wire';
+import {
+  AuthService,
+  EtcdError,
+  KvService,
+  LockService,
+  QuotaPriority,
+  QuotaService,
+  RangeRequest,
+} from '@conclave/wire';
 import { ApiCluster, startCall } from '../../../libs/core/server/api/src/testing/api-cluster.js';
 import { MemoryLinks } from './testing/memory-links.js';
 
@@ -58,6 +66,30 @@ describe.each(['member', 'gateway'])('at a %s', (server) => {
     else responses[0]?.cancel();
     links.advance(400);
     expect([flow?.load, requests.some(({ ticket }) => ticket !== null)]).toEqual([0, false]);
+  });
+
+  test('a write has the current priority of its key, and is not applied if it is shed', () => {
+    const sheds = jest.spyOn(RequestScheduler.prototype, 'sheds');
+    sheds.mockImplementation((_address, _bytes, _timeoutMs, priority) => priority === 'normal');
+    const put = (): unknown[] => {
+      const call = startCall(handler, KvService.put, { key: KEY });
+      const onArrival = call.ended?.message;
+      links.advance(400);
+      return [onArrival, cluster.ok(KvService.range, { key: KEY }).count];
+    };
+    expect(put()).toEqual([EtcdError.TOO_MANY_REQUESTS, 0]);
+    cluster.ok(QuotaService.set, { prefix: KEY, priority: QuotaPriority.HIGH });
+    links.advance(400);
+    expect(put()).toEqual([undefined, 1]);
+  });
+
+  test('a login can be shed', () => {
+    jest.spyOn(RequestScheduler.prototype, 'sheds').mockReturnValue(true);
+    const call = startCall(handler, AuthService.authenticate, { name: 'a' });
+    expect(call.ended).toEqual({
+      code: Status.RESOURCE_EXHAUSTED,
+      message: EtcdError.TOO_MANY_REQUESTS,
+    });
   });
 
   test('a waiter acquires its lock while all queues reject', () => {
