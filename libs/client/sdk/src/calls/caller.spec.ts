@@ -8,6 +8,7 @@ import {
 } from '@opentelemetry/api';
 import { Status } from '@conclave/base';
 import { AuthService, EtcdError, KvService, PutRequest, RangeRequest } from '@conclave/wire';
+import { errorFromStatus } from '../client-error.js';
 import {
   type RecordedCall,
   type ScriptedReply,
@@ -291,6 +292,12 @@ describe.each([Status.RESOURCE_EXHAUSTED, Status.UNKNOWN])(
       await jest.advanceTimersByTimeAsync(100);
       await Promise.all(writes);
       expect(times.size).toBeGreaterThan(1);
+    });
+
+    test('of a login is not reported as invalid credentials, which would end watches', async () => {
+      const error = errorFromStatus(end, rejection.text);
+      caller = createCaller({ logIn: () => Promise.reject(error) });
+      await expect(caller.call(KvService.range, REQUEST)).rejects.toBe(error);
     });
 
     test('is the result after half of the timeout, with a known outcome', async () => {

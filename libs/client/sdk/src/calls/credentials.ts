@@ -77,7 +77,7 @@ export class Credentials {
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       if (error.message === EtcdError.AUTH_NOT_ENABLED) return null;
-      if (isTransient(error)) throw error;
+      if (isTransient(error) || error.message === EtcdError.TOO_MANY_REQUESTS) throw error;
       const { status, endpoint, message } = error;
       throw new ClientError('unauthenticated', message, { status, endpoint, cause: error });
     }
