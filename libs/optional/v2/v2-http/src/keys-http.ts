@@ -146,7 +146,8 @@ export class KeysHttp {
       caller,
       (message) => sendStreamed(response, message, stalledMs),
     );
-    response.once('close', cancel);
+    // A write with a TTL may be a renewal, and a holder whose renewals time out must keep its key.
+    if (isRead || v2Request.expiration === 0n) response.once('close', cancel);
   }
 
   #wait(

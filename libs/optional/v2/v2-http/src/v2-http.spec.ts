@@ -127,6 +127,21 @@ test.each(['/v2/keys/a', '/v2/members'])('cancels %s if its client disconnects',
   await until(() => store.cancelled === 1);
 });
 
+test.each([
+  ['ttl=5&refresh=true', 0],
+  ['ttl=5&value=a', 0],
+  ['value=a', 1],
+])('a disconnection cancels a write only if it has no TTL: %s', async (form, cancelled) => {
+  const closed = new Promise((done) =>
+    server.once('request', (_request, response) => response.once('close', done)),
+  );
+  store.respond = () => server.closeAllConnections();
+  await expect(send('PUT', '/v2/keys/a', form)).rejects.toThrow('socket hang up');
+  await closed;
+  store.calls[0]?.end(Status.OK, '');
+  expect(store.cancelled).toBe(cancelled);
+});
+
 describe('keys', () => {
   test('sends a streamed listing, and cancels it if the client disconnects', async () => {
     const event = `"${'a'.repeat(300_000)}"`;
