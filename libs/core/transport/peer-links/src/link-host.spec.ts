@@ -1,5 +1,5 @@
-import { Status, rejectCall } from '@conclave/base';
-import { decodeLinkFrames, memberHello } from '@conclave/wire';
+import { Status, rejectCall, toByteString } from '@conclave/base';
+import { type PriorityTable, decodeLinkFrames, memberHello } from '@conclave/wire';
 import type { FrameSocket } from './frame-socket.js';
 import { LinkHost } from './link-host.js';
 import { DEFAULT_LINK_OPTIONS } from './options.js';
@@ -34,4 +34,35 @@ test('an idle member sends half of the heartbeats, but reports a change at once'
   expect(reportsIn(10)).toBe(1);
   isIdle = false;
   expect([250, 250].map(reportsIn)).toEqual([1, 1]);
+});
+
+test('priorities are sent once per change and link, and never on a link of version 9', () => {
+  const state = { term: 1, leaderId: 1n, appliedTerm: 1, appliedIndex: 1, members: [] };
+  const high: PriorityTable = [{ prefix: toByteString(Uint8Array.of(97, 255)), priority: 'high' }];
+  let priorities: PriorityTable = [];
+  const host = new LinkHost(DEFAULT_LINK_OPTIONS, {
+    ...testPorts(),
+    handler: { open: (call) => rejectCall(call, Status.UNIMPLEMENTED, '') },
+    members: () => ({ type: 'members', ...state, priorities }),
+  });
+  const connect = (linkVersion: number): (PriorityTable | null)[] => {
+    const reports: (PriorityTable | null)[] = [];
+    const send = (bytes: Uint8Array): void => {
+      for (const frame of decodeLinkFrames(bytes))
+        if (frame.type === 'members') reports.push(frame.priorities ?? null);
+    };
+    const socket = { send, bufferedBytes: 0, linkVersion } as FrameSocket;
+    host.accepted(socket, memberHello(identity(2n), 1n), '');
+    return reports;
+  };
+  const [released, current] = [connect(9), connect(10)];
+  jest.advanceTimersByTime(260);
+  priorities = high;
+  jest.advanceTimersByTime(500);
+  const later = connect(10);
+  priorities = [];
+  jest.advanceTimersByTime(500);
+  expect(current).toEqual([[], null, high, null, [], null]);
+  expect(later).toEqual([high, [], null]);
+  expect(released).toEqual(current.map(() => null));
 });
