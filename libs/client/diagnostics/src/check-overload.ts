@@ -4,7 +4,7 @@ import { type ClusterFacts, type Finding, serversOf } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
 import { listOf } from './wording.js';
 
-/** Below this share of a queue, stopping the busiest client would not end the overload. */
+/** Below this share of the requests, stopping the busiest client would not end the overload. */
 const DOMINANT_SHARE = 0.25;
 
 interface BusiestClient {
@@ -49,7 +49,7 @@ export function checkOverload(facts: ClusterFacts): readonly Finding[] {
   const [busiest] = clients;
   const client = escapeText(busiest?.client ?? '');
   const cause = busiest
-    ? `; the busiest client is ${client}, with ${Math.round(100 * busiest.share)}% of the queued ${escapeText(busiest.type)}s`
+    ? `; the busiest client is ${client}, with ${Math.round(100 * busiest.share)}% of the ${escapeText(busiest.type)}s`
     : '';
   return [
     {

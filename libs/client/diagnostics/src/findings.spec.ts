@@ -89,7 +89,7 @@ test.each([
     const metrics =
       `conclave_overloaded{type="list"} ${Number(gateway === '')}\n` +
       `conclave_overloaded_client_ratio{client="10.0.0.7",gateway="${gateway}",type="list"} ${share}`;
-    const what = `${server} is overloaded; the busiest client is 10.0.0.7, with ${100 * share}% of the queued lists`;
+    const what = `${server} is overloaded; the busiest client is 10.0.0.7, with ${100 * share}% of the lists`;
     expect(diagnose(three({ metrics }))).toMatchObject([
       { what, cure: expect.stringContaining(cure) },
     ]);
