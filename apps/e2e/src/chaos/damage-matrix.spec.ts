@@ -19,7 +19,7 @@ import { healthy, until } from '../testing/process.js';
 
 const KEYS = 120;
 const SMALL_LOG = ['--snapshot-count=40', '--snapshot-catchup-entries=5'];
-const FILES = new RegExp(process.env['DAMAGE_FILES'] ?? '/mark$');
+const FILES = new RegExp(process.env['DAMAGE_FILES'] ?? '/(identity|mark)$');
 const STARTS_MAX = 4;
 const CASE_MS_MAX = 90_000;
 

@@ -80,7 +80,7 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
   return {
     survey,
     own,
-    seen: isEmpty ? null : { incarnation: incarnationOf(dataDir), last },
+    seen: isEmpty ? null : { incarnation: copy?.incarnation ?? incarnationOf(dataDir), last },
     createdWith: copy && createdWith(record),
     configured,
   };

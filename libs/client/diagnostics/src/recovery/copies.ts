@@ -9,6 +9,8 @@ export interface MemberCopy extends DataSummary {
   /** The `--name` of a running member. Empty for a directory. */
   readonly name: string;
   readonly hasLeader: boolean;
+  /** Of a directory. It comes from the log if the identity file is damaged. */
+  readonly incarnation?: bigint;
   /**
    * Damage that does not prevent `conclavectl recover continue`. If it is in the log, `lastIndex` is the last
    * entry that remains. If it is in the state, some rows cannot be read.

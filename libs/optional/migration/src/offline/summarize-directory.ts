@@ -13,7 +13,7 @@ import { readMemberFilesSync } from '@conclave/storage';
 import { readDirectory, findDamagedFiles, verifyRows } from '@conclave/storage/inspect';
 import type { Damage, Verdict } from '@conclave/base';
 
-export interface DirectorySummary extends DataSummary {
+export interface DirectorySummary extends DataSummary, MemberIdentity {
   /** The member cannot run on this data, or has recorded that. */
   readonly isUnusable: boolean;
   /** `conclavectl recover` has left a request for the next start. */
