@@ -74,6 +74,7 @@ export interface RequestSchedulerOptions {
   readonly type: RequestType;
   /** See `CapacityWindow`. */
   readonly targetMs: number;
+  readonly windowMin?: number;
   readonly queuedBytesMax: number;
 }
 
@@ -115,6 +116,8 @@ export class RequestScheduler {
   #served = 0;
   /** Shares follow the recent peak of `#served`, or shedding would lower them and cause more shedding. */
   #servedPeak = 0;
+  /** The cost that has passed `sheds`, such as reads that await their confirmation. Some never arrives. */
+  #unsubmitted = 0;
   #lightInFlight = 0;
   #heavyInFlight = 0;
 
@@ -134,7 +137,10 @@ export class RequestScheduler {
     this.#isWrite = ports.log !== undefined;
     this.#isList = options.type === 'list';
     this.#queuedBytesMax = options.queuedBytesMax;
-    this.#capacity = new CapacityWindow(options.targetMs, CAPACITY_MIN[options.type]);
+    this.#capacity = new CapacityWindow(
+      options.targetMs,
+      options.windowMin ?? CAPACITY_MIN[options.type],
+    );
     this.#report = new SchedulerReport(ports.probe, options.type);
   }
 
@@ -160,8 +166,12 @@ export class RequestScheduler {
     const cost = costOf({ requestBytes });
     if (!this.#flows.exceedsShare(flow, this.#servedPeak)) return false;
     const waitMs = this.#waitMsMax(timeoutMs, false) * SHEDDING_SHARE;
-    const isLate = this.#queue.costBefore(flow, cost) > (this.#served * waitMs) / DEMAND_MS;
-    if (!isLate && (this.#ports.scheduler.inputBacklogMs ?? 0) < STALE_INPUT_MS) return false;
+    const isLate =
+      this.#queue.costBefore(flow, cost) + this.#unsubmitted > (this.#served * waitMs) / DEMAND_MS;
+    if (!isLate && (this.#ports.scheduler.inputBacklogMs ?? 0) < STALE_INPUT_MS) {
+      this.#unsubmitted += cost;
+      return false;
+    }
     this.#hasShed = true;
     flow.addDemand(cost);
     flow.lastRequestMs = this.#periodStartMs;
@@ -180,6 +190,7 @@ export class RequestScheduler {
   ): void {
     const flow = this.#flows.get(request.clientAddress, priority);
     const ticket = (request.ticket = new Ticket(request, runner, flow, timeoutMs));
+    if (this.#unsubmitted > 0) this.#unsubmitted = Math.max(0, this.#unsubmitted - ticket.cost);
     flow.add(ticket.cost, nowMs, this.#flows.floodLoad, this.#heavyInFlight);
     ticket.isHeavy = flow.isHeavy(nowMs);
     if (this.#mayOvertake(ticket) && this.#mayStart(ticket, nowMs)) this.#start(ticket, nowMs);
@@ -267,6 +278,7 @@ export class RequestScheduler {
     this.#isStalled = this.#queue.length > 0;
     const decay = Math.exp(-periodMs / DEMAND_MS);
     this.#served *= decay;
+    this.#unsubmitted >>= 1;
     this.#servedPeak = Math.max(this.#served, this.#servedPeak * Math.exp(-periodMs / PEAK_MS));
     this.#flows.endPeriod(nowMs, decay);
     this.#remote.endPeriod(appliedIndex, periodMs, nowMs);

@@ -10,7 +10,7 @@
  *
  * Most of the cost of a rejected call is the system calls that read it and write its status. A connection
  * whose calls are rejected on arrival is therefore *throttled*: it is read at intervals, in batches.
- * If input still becomes stale, the connections that start many calls are *suspended*.
+ * If that is not enough, the connections that start many calls are *suspended*.
  */
 import type { Readable } from 'node:stream';
 import { DeadlineHeap, STALE_INPUT_MS, TimeBudget } from '@conclave/base';
@@ -113,12 +113,13 @@ export class InputPacer {
     if (chunk.length >= FULL_READ_BYTES) paced.iterationCalls += started;
     if (budget.spend(endMs - startMs, endMs) || paced.iterationCalls > 0) this.#schedule();
     if (this.#failedCalls < FAILED_CALLS_MIN) return;
-    if (backlogMs < STALE_INPUT_MS && this.#suspensions.size === 0) return;
-    this.#suspend(paced, endMs - startMs, endMs);
+    const wastedMs = (endMs - startMs) * Math.min(1, this.#failedCalls / started);
+    if (this.#suspensions.waste(wastedMs, endMs) || backlogMs >= STALE_INPUT_MS)
+      this.#suspend(paced, endMs);
   }
 
-  #suspend(paced: PacedSocket, wastedMs: number, nowMs: number): void {
-    this.#suspensions.add(paced.connection, wastedMs, nowMs);
+  #suspend(paced: PacedSocket, nowMs: number): void {
+    this.#suspensions.add(paced.connection, nowMs);
     this.#throttled.delete(paced);
     this.#poller ??= setInterval(() => this.#poll(), POLL_MS).unref();
   }
@@ -161,7 +162,7 @@ export class InputPacer {
     for (const paced of this.#suspendable) {
       if (nowMs - paced.pausedMs < STALE_INPUT_MS) break;
       this.#suspendable.delete(paced);
-      this.#suspend(paced, 0, nowMs);
+      this.#suspend(paced, nowMs);
     }
     this.#busy.renew(nowMs);
     this.#quiet.renew(nowMs);

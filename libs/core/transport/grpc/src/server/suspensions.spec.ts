@@ -12,7 +12,10 @@ function resumptions(wastedMs: number, hasBacklog: boolean): number[] {
     },
   }));
   for (let nowMs = 0; nowMs < 60_000; nowMs += 10) {
-    for (const one of connections) if (!one.isSuspended) suspensions.add(one, wastedMs, nowMs);
+    for (const one of connections.filter(({ isSuspended }) => !isSuspended)) {
+      suspensions.waste(wastedMs, nowMs);
+      suspensions.add(one, nowMs);
+    }
     suspensions.poll(hasBacklog, nowMs);
   }
   return [...new Set(connections.map(({ resumed }) => resumed))];
@@ -24,4 +27,14 @@ test('connections resume in turn, and waste 15% of the time', () => {
 
 test('every connection resumes after 15 s, even if the backlog remains', () => {
   expect(resumptions(10, true)).toEqual([3]);
+});
+
+test.each([
+  [10, false],
+  [30, true],
+])('failed calls that take %i%% of the time cause a suspension: %s', (ms, expected) => {
+  const suspensions = new Suspensions();
+  expect(Array.from({ length: 20 }, (_, i) => suspensions.waste(ms, 100 * i)).includes(true)).toBe(
+    expected,
+  );
 });

@@ -1,6 +1,6 @@
 /**
- * The connections that may not start calls, because the server cannot even reject them as fast as they
- * arrive. Their calls wait in the client, where they expire at no cost to the server. Open streams continue,
+ * The connections that may not start calls, because even rejecting them takes too much of the
+ * server's time. Their calls wait in the client, where they expire at no cost to the server. Open streams continue,
  * so renewals and watches are not delayed.
  *
  * Connections resume in turn, at a rate that keeps failed calls below `WASTED_SHARE` of the time.
@@ -25,16 +25,26 @@ export class Suspensions {
   readonly #suspended = new Map<Suspendable, number>();
   #peakSize = 0;
   #creditMs = 0;
+  #creditedMs = 0;
   #polledMs = 0;
 
   get size(): number {
     return this.#suspended.size;
   }
 
-  /** `wastedMs` is the time that the connection's last failed calls have taken. */
-  add(connection: Suspendable, wastedMs: number, nowMs: number): void {
+  /** Records the time of failed calls. Returns true if their connection should be suspended. */
+  waste(ms: number, nowMs: number): boolean {
+    const earnedMs = (nowMs - this.#creditedMs) * WASTED_SHARE;
+    this.#creditMs = Math.max(
+      -DEBT_MS_MAX,
+      Math.min(CREDIT_MS_MAX, this.#creditMs + earnedMs) - ms,
+    );
+    this.#creditedMs = nowMs;
+    return this.size > 0 || this.#creditMs === -DEBT_MS_MAX;
+  }
+
+  add(connection: Suspendable, nowMs: number): void {
     if (this.size === 0) [this.#peakSize, this.#polledMs] = [0, nowMs];
-    this.#creditMs = Math.max(-DEBT_MS_MAX, this.#creditMs - wastedMs);
     if (this.#suspended.has(connection)) return;
     this.#suspended.set(connection, nowMs);
     this.#peakSize = Math.max(this.#peakSize, this.size);
@@ -45,7 +55,7 @@ export class Suspensions {
   poll(hasBacklog: boolean, nowMs: number): void {
     const elapsedMs = nowMs - this.#polledMs;
     this.#polledMs = nowMs;
-    this.#creditMs = Math.min(CREDIT_MS_MAX, this.#creditMs + elapsedMs * WASTED_SHARE);
+    this.waste(0, nowMs);
     const mayResume = !hasBacklog && this.#creditMs > 0;
     const share = mayResume ? Math.min(STEP_MAX, elapsedMs / ROUND_MS_MIN) : 0;
     let left = this.#peakSize * Math.max(share, elapsedMs / SUSPENDED_MS_MAX);
