@@ -83,11 +83,11 @@ describe.each(['member', 'gateway'])('at a %s', (server) => {
     expect(put()).toEqual([undefined, 1]);
   });
 
-  test('a login can be shed', () => {
+  test('a login is shed with a status that clients retry', () => {
     jest.spyOn(RequestScheduler.prototype, 'sheds').mockReturnValue(true);
     const call = startCall(handler, AuthService.authenticate, { name: 'a' });
     expect(call.ended).toEqual({
-      code: Status.RESOURCE_EXHAUSTED,
+      code: Status.UNAVAILABLE,
       message: EtcdError.TOO_MANY_REQUESTS,
     });
   });

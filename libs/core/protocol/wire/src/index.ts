@@ -153,6 +153,7 @@ export type { TimingStamp } from './raft/timing.js';
 export {
   type PriorityTable,
   isScheduledWrite,
+  overloadStatus,
   priorityOf,
   writePriority,
-} from './write-priority.js';
+} from './scheduling-rules.js';

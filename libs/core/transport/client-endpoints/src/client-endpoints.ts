@@ -21,7 +21,7 @@ import {
   type Tls,
   identityOf,
 } from '@conclave/sockets';
-import { ElectionService, EtcdError, WatchService } from '@conclave/wire';
+import { ElectionService, EtcdError, LeaseService, WatchService } from '@conclave/wire';
 import { readAuthStatus } from './services/auth-status.js';
 import { etcdServices } from './services/etcd-services.js';
 import { HealthHttp, type StoreCheck, storeCheck } from './health/health-http.js';
@@ -116,6 +116,7 @@ export class ClientEndpoints {
     const limits = grpcLimits({
       pausableMethods: PAUSABLE_METHODS,
       overloadMessage: EtcdError.TOO_MANY_REQUESTS,
+      renewal: LeaseService.leaseKeepAlive,
       ...options.limits,
     });
     this.#limits = new EndpointLimits(limits, options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS);

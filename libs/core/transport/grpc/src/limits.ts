@@ -73,6 +73,8 @@ export interface GrpcLimits {
   readonly pausedBytesMax: number;
   /** A connection is throttled if a unary call ends on arrival with this status message. */
   readonly overloadMessage: string | null;
+  /** A client of this method's service is suspended only while its last call of the method is open. */
+  readonly renewal: { readonly service: string; readonly path: string } | null;
 }
 
 export const DEFAULT_GRPC_LIMITS: GrpcLimits = Object.freeze({
@@ -105,6 +107,7 @@ export const DEFAULT_GRPC_LIMITS: GrpcLimits = Object.freeze({
   stalledMs: 30_000,
   pausableMethods: [],
   overloadMessage: null,
+  renewal: null,
   pausedBytesMax: 32 * 1024 * 1024,
 });
 

@@ -12,7 +12,8 @@ import { ConnectionQueue } from './connection-queue.js';
 const LONG_ITERATION_MS = 40;
 const BUSY_MS = 1_000;
 /** Renewals and monitoring never wait. */
-const URGENT = /^\w+ \/(?:api\/renew|v3\w*\/lease\/keepalive|health|livez|readyz|metrics)/;
+const URGENT =
+  /^\w+ \/(?:api\/renew|v3\w*\/(?:kv\/)?lease\/keepalive|health|livez|readyz|metrics|version)/;
 const REQUEST_LINE_BYTES = 64;
 
 export class Http1Backpressure {

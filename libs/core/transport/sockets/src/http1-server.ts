@@ -122,7 +122,7 @@ export class Http1Server {
     this.#connections.set(socket, []);
     socket.on('error', () => socket.destroy());
     socket.once('close', () => this.#onClose(socket));
-    // A client may half-close after its request and still expect the response.
+    // A client may half-close after its request and still get an immediate response.
     socket.allowHalfOpen = true;
     this.#server.emit('connection', socket);
     socket.resume();

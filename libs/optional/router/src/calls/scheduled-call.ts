@@ -14,7 +14,7 @@ import {
   URGENT,
   type UnaryResponder,
 } from '@conclave/base';
-import { EtcdError } from '@conclave/wire';
+import { EtcdError, overloadStatus } from '@conclave/wire';
 import type { RouterContext } from '../context.js';
 import type { RouterOptions, RouterPorts } from '../options.js';
 import type { ListSharing, SharingList } from './list-sharing.js';
@@ -58,7 +58,7 @@ export class ScheduledCall extends RoutedUnaryCall implements ScheduledRequest, 
   static readonly #runner: RequestRunner<ScheduledCall> = {
     start: (call, nowMs) =>
       call.#sharing === null ? call.forward(nowMs) : call.#sharing.start(call, nowMs),
-    reject: (call) => call.finish(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS),
+    reject: (call) => call.finish(overloadStatus(call.route.method), EtcdError.TOO_MANY_REQUESTS),
     expire: (call) => call.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT),
   };
 

@@ -11,7 +11,13 @@ import {
   type UnaryServerCall,
   type WriteSequence,
 } from '@conclave/base';
-import { AuthService, KvService, isScheduledWrite, writePriority } from '@conclave/wire';
+import {
+  AuthService,
+  KvService,
+  isScheduledWrite,
+  overloadStatus,
+  writePriority,
+} from '@conclave/wire';
 import { OVERLOADED, type RouterContext } from '../context.js';
 import type { ListSharing } from './list-sharing.js';
 import { hasRangeEnd, singleGetKey } from './methods.js';
@@ -75,7 +81,9 @@ export class RouterUnaryHandler implements UnaryHandler {
         queueTimeoutMs(context.options, type, timeoutMs),
         priority,
       );
-    const rejection = isShed ? OVERLOADED : context.admit(route.requiresLeader === true);
+    const rejection = isShed
+      ? { code: overloadStatus(route.method), text: OVERLOADED.text }
+      : context.admit(route.requiresLeader === true);
     if (rejection !== null) {
       const rejected = { callId, requestBytes: request.length, isFinished: true, cancel() {} };
       responder.onError(rejected, rejection.code, rejection.text);

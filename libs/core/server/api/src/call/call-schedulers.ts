@@ -3,19 +3,17 @@ import {
   type Priority,
   type RequestRunner,
   RequestScheduler,
-  Status,
   requestTimeoutMs,
 } from '@conclave/base';
-import { EtcdError } from '@conclave/wire';
+import { EtcdError, overloadStatus } from '@conclave/wire';
 import type { ApiOptions, ApiPorts } from '../options.js';
 import type { UnaryCall } from './unary-call.js';
 
 /** Well below the election timeout, and long enough for large batches. */
 const TARGET_MS = 400;
 
-/** Gateways of every version treat RESOURCE_EXHAUSTED as a rejection before the proposal. */
 export function rejectQueued(call: UnaryCall): void {
-  call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
+  call.end(overloadStatus(call.row.path), EtcdError.TOO_MANY_REQUESTS);
 }
 
 function submit(

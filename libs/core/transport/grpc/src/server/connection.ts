@@ -16,7 +16,7 @@ import { ControlQueue, DRAIN_PING, KEEPALIVE_PING } from '../http2/control-queue
 import type { DeadlineWheel } from '../deadlines.js';
 import { FloodCounters, PingPolicy } from './floods.js';
 import { FrameParser } from '../http2/frame-parser.js';
-import { ErrorCode, Flag, STREAM_ID_MAX, Setting } from '../http2/frames.js';
+import { ErrorCode, Flag, STREAM_ID_MAX } from '../http2/frames.js';
 import type { InputPacer, PacedInput } from './input-pacer.js';
 import type { GrpcLimits } from '../limits.js';
 import { FlushQueue, type OutBuffer, SOCKET_BUFFER_BYTES_MAX } from '../http2/out-buffer.js';
@@ -109,13 +109,9 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     return (this.#streams.lastStreamId - lastStreamId) >> 1;
   }
 
-  /** The lower limit is not enforced, and it is not 0, which some clients treat as an error. */
   setSuspended(isSuspended: boolean): void {
-    if (this.#state === 'closing' || this.#state === 'closed') return;
-    this.control.settings([
-      [Setting.MAX_CONCURRENT_STREAMS, isSuspended ? 1 : this.limits.concurrentStreamsMax],
-    ]);
-    this.markDirty();
+    if (this.#state !== 'closing' && this.#state !== 'closed')
+      this.#streams.setSuspended(isSuspended);
   }
 
   get callCount(): number {

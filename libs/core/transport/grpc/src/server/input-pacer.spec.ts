@@ -30,10 +30,10 @@ async function connect(calls: number, ms = 0) {
       return calls;
     },
   };
-  pacer.read(connection.socket, connection);
+  const input = pacer.read(connection.socket, connection);
   connection.socket.on('end', () => (connection.received += '.'));
   await nextIteration();
-  return connection;
+  return Object.assign(connection, { input });
 }
 
 test('pauses a connection that starts many calls, until the next iteration', async () => {
@@ -70,14 +70,16 @@ test('bounds an iteration, loses no input, and does not delay a quiet connection
 });
 
 test.each([
-  [10, true],
-  [0.1, false],
+  [10, 1, true],
+  [10, 0, false],
+  [0.1, 1, false],
 ])(
-  'if input becomes stale, a connection with %d calls per read is suspended: %s',
-  async (calls, isSuspended) => {
+  'with stale input, %d calls per read and %i failures, a connection is suspended: %s',
+  async (calls, failures, isSuspended) => {
     const fleet = await Promise.all(Array.from({ length: 100 }, () => connect(calls, 10)));
     const light = await connect(0.01, 0.01);
     for (let i = 0; i < 200; i++) {
+      if (i === 50 && failures > 0) fleet[0]?.input.skipped();
       for (const { socket } of [...fleet, light]) if (!socket.isPaused()) socket.push('a');
       await nextIteration();
     }

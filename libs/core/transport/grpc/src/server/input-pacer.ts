@@ -33,7 +33,7 @@ const BUSY_CALLS = 5;
 const POLL_MS = 10;
 
 export interface PacedInput {
-  /** Reports a rejected call. It counts only if its connection is being read. */
+  /** Reports a rejected call. It throttles only a connection that is being read. */
   rejected(timeoutMs: number | null): void;
   /** Reports a call that was canceled before it was read. */
   skipped(): void;
@@ -62,6 +62,8 @@ export class InputPacer {
   /** The tag of the last turn. */
   #virtualMs = 0;
   #backlogSinceMs = Number.POSITIVE_INFINITY;
+  /** Whether any call was rejected or skipped since the backlog began. */
+  #hasFailure = false;
   #isBehind = false;
   #iteration = 0;
   #isScheduled = false;
@@ -76,12 +78,16 @@ export class InputPacer {
     socket.on('data', (chunk: Buffer) => this.#received(paced, chunk));
     return {
       rejected: (timeoutMs) => {
+        this.#hasFailure = true;
         if (this.#reading !== paced) return;
         this.#failedCalls++;
         this.#throttled.set(paced, timeoutMs ?? Number.POSITIVE_INFINITY);
         this.#schedule();
       },
-      skipped: () => void this.#failedCalls++,
+      skipped: () => {
+        this.#hasFailure = true;
+        this.#failedCalls++;
+      },
       release: () => {
         this.#throttled.delete(paced);
         paced.endInterval();
@@ -159,8 +165,9 @@ export class InputPacer {
     this.#isBehind = nowMs - this.#backlogSinceMs > BEHIND_MS;
     InputPacer.backlogMs = Number(this.#isBehind);
     if (hasBacklog) this.#schedule();
+    else this.#hasFailure = false;
     for (const paced of this.#suspendable) {
-      if (nowMs - paced.pausedMs < STALE_INPUT_MS) break;
+      if (!this.#hasFailure || nowMs - paced.pausedMs < STALE_INPUT_MS) break;
       this.#suspendable.delete(paced);
       this.#suspend(paced, nowMs);
     }

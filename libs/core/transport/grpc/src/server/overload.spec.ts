@@ -66,3 +66,20 @@ test('only the message of an overload throttles, and each call has its own timeo
   expect(wire.throttles).toEqual([1_000, 2_000]);
   expect(ends(wire)).toEqual(['END 1 8', 'END 3 8', 'END 5 13', 'END 7 8']);
 });
+
+test('a client with a lease is suspended only while it has a stream for renewals', () => {
+  const renewal = { service: 'test.Echo', path: '/test.Echo/Hang' };
+  const wire = new Wire({ concurrentStreamsMax: 77, renewal }).feed(HELLO);
+  wire.transcript();
+  const limitsAfter = (input: Buffer): number[] => {
+    wire.feed(input).connection.setSuspended(true);
+    const settings = wire
+      .flush()
+      .frames()
+      .filter(({ type }) => type === Frame.SETTINGS);
+    return settings.map(({ payload }) => payload.readUInt32BE(2));
+  };
+  expect(limitsAfter(call(1, 'grant'))).toEqual([]);
+  expect(limitsAfter(call(3, 'renew', requestTo('Hang')))).toEqual([1]);
+  expect(limitsAfter(reset(3))).toEqual([77]);
+});

@@ -74,6 +74,10 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   readonly #inbound: ReceiveWindow;
   /** The bytes in large frames since the connection's last WINDOW_UPDATE. */
   #uploadedBytes = 0;
+  #isSuspended = false;
+  #usesLeases = false;
+  /** The last stream that was opened for renewals. */
+  #renewalId = 0;
 
   constructor(owner: StreamOwner, openedMs: number) {
     const { limits } = owner;
@@ -128,6 +132,27 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
     this.#unary.forget();
     this.#writeQueue.clear();
     for (const call of this.#streams.clear()) call.discard();
+  }
+
+  /**
+   * Lowers or restores the announced stream limit. The lower one is not enforced, and it is not 0, which some
+   * clients treat as an error. A client that needs a new stream for its next renewal is exempt.
+   */
+  setSuspended(isWanted: boolean): void {
+    const canRenew = !this.#usesLeases || this.#streams.calls.get(this.#renewalId) !== undefined;
+    if ((isWanted && canRenew) === this.#isSuspended) return;
+    this.#isSuspended = !this.#isSuspended;
+    const streamsMax = this.#isSuspended ? 1 : this.limits.concurrentStreamsMax;
+    this.#control.settings([[Setting.MAX_CONCURRENT_STREAMS, streamsMax]]);
+    this.#owner.markDirty();
+  }
+
+  #trackLeases(id: number, { result }: DecodedRequest): void {
+    const { renewal } = this.limits;
+    if (!result.ok || result.service !== renewal?.service) return;
+    this.#usesLeases = true;
+    if (result.headers.method === renewal.path) this.#renewalId = id;
+    this.setSuspended(this.#isSuspended);
   }
 
   /** Applies a new SETTINGS_INITIAL_WINDOW_SIZE. Returns false if a window overflows. */
@@ -267,6 +292,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
       return;
     }
     this.#streams.takenId = id;
+    if (outcome.type === 'request') this.#trackLeases(id, outcome);
     if (this.canceled?.has(id) === true) {
       this.#owner.input.skipped();
       return this.#streams.abandon(id);
@@ -319,6 +345,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
 
   #forget(call: ServerStream): void {
     this.#streams.remove(call);
+    if (call.id === this.#renewalId) this.setSuspended(false);
     this.#owner.streamClosed();
   }
 

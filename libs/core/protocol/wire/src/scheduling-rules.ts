@@ -1,12 +1,15 @@
-/** The writes that members and gateways schedule, and their priorities. */
+/** The rules by which both members and gateways schedule calls. */
 import {
   type ByteString,
   EMPTY_BYTES,
   type Priority,
+  Status,
+  type StatusCode,
   prefixEnd,
   toByteString,
 } from '@conclave/base';
 import {
+  AuthService,
   DeleteRangeRequest,
   KvService,
   LeaseService,
@@ -23,6 +26,14 @@ export function isScheduledWrite(path: string): boolean {
   return [put, deleteRange, txn, LeaseService.leaseGrant, LeaseService.leaseRevoke].some(
     (method) => method.path === path,
   );
+}
+
+/**
+ * The status of a call that a scheduler rejects. Gateways of every version treat RESOURCE_EXHAUSTED as a
+ * rejection before the proposal, but for a login, released SDKs take it for invalid credentials.
+ */
+export function overloadStatus(path: string): StatusCode {
+  return path === AuthService.authenticate.path ? Status.UNAVAILABLE : Status.RESOURCE_EXHAUSTED;
 }
 
 /** In ascending order. Links carry the index. */
