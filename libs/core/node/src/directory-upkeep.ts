@@ -2,7 +2,7 @@
  * Maintains a running member's data directory. It converts the directory once the upgrade is finalized,
  * and stops the member if a file is lost that cannot be written again.
  */
-import type { Engine } from '@conclave/base';
+import { type Engine, fatalCauseOf } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
 import type { NodeContext } from './node-context.js';
 
@@ -38,12 +38,8 @@ export class DirectoryUpkeep {
     this.#checkMs = Number.POSITIVE_INFINITY;
     this.#check().then(
       () => (this.#checkMs = null),
-      // A lost file may return, so the next start decides. `ECORRUPT` is an earlier failure of the engine.
-      ({ message, code }: NodeJS.ErrnoException) =>
-        hooks.fatal(
-          `cannot keep the data durable: ${message}`,
-          code === 'ECORRUPT' ? 'damaged' : undefined,
-        ),
+      (error: Error) =>
+        hooks.fatal(`cannot keep the data durable: ${error.message}`, fatalCauseOf(error)),
     );
   }
 

@@ -65,8 +65,14 @@ export function backgroundVerifier(dataDir: string): VerifyData {
     const controller = new AbortController();
     const { signal } = controller;
     void verifyDirectory(dataDir, allRows(signal, isUrgent ? 0 : PAUSE_FACTOR)).then((verdict) =>
-      process.nextTick(() => signal.aborted || done(verdict)),
+      process.nextTick(() => signal.aborted || done(ignoreSmallFiles(verdict))),
     );
     return () => controller.abort();
   };
+}
+
+/** A running member writes its small files again within seconds, so it need not be replaced. */
+function ignoreSmallFiles(verdict: Verdict): Verdict {
+  const isRestorable = verdict.type === 'damaged' && verdict.part === 'files';
+  return isRestorable ? { type: 'unknown', message: verdict.message } : verdict;
 }

@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { randomBytes } from 'node:crypto';
+import { backgroundVerifier } from '../inspect/verify-directory.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
 import { LOG_OPTIONS } from '../testing/log-driver.js';
 import { outcome, temporaryDirectory } from '../testing/temporary.js';
@@ -49,6 +50,8 @@ describe.each<[string, (file: string) => void]>([
     const read = (): string[] => files.map((file) => fs.readFileSync(file, 'utf8'));
     const before = read();
     files.forEach(harm);
+    const verdict = await new Promise((done) => backgroundVerifier(home.path)(true, done));
+    expect(verdict).toMatchObject({ type: 'unknown' });
     expect(await home.restoreFiles(engine)).toEqual(files);
     expect(read()).toEqual(before);
   });
@@ -58,6 +61,8 @@ describe.each<[string, (file: string) => void]>([
     harm(at('state-1', name));
     if (kind === 'MANIFEST') await flushRow();
     await expect(home.restoreFiles(engine)).rejects.toThrow(name);
+    // The file may return, so a concurrent write must not make the member give up its data.
+    expect(await new Promise((done) => engine.flush(done))).toMatchObject({ code: 'disk' });
   });
 });
 

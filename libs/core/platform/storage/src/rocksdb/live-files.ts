@@ -2,6 +2,8 @@
  * Checks that no other program has deleted or shortened the files of an open database. RocksDB keeps
  * using their descriptors, so it would notice only at the next start. An error other than ENOENT shows
  * nothing about a file, and is ignored.
+ *
+ * A lost file may return, for example with its volume, so only the next start can call it damage.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -26,10 +28,10 @@ export class LiveFiles {
     this.#directory = directory;
   }
 
-  /** Throws `corrupt` if a table or a blob file is lost. */
+  /** Throws `disk` if a table or a blob file is lost. */
   async checkData(): Promise<void> {
     await checkBlobFiles(this.#database, this.#directory).catch((error: Error) => {
-      if (isDamage(error)) throw error;
+      if (isDamage(error)) throw storageError('disk', error.message);
     });
     for (const [name, bytes] of await this.#tables()) {
       const isLost = await fs.promises
@@ -40,7 +42,7 @@ export class LiveFiles {
     }
   }
 
-  /** Throws `corrupt` if the manifest is lost. Writes the small files again, and returns their paths. */
+  /** Throws `disk` if the manifest is lost. Writes the small files again, and returns their paths. */
   async checkMetadata(): Promise<string[]> {
     const current = await this.#readCurrent();
     if (current === null) return [];
@@ -104,7 +106,7 @@ export class LiveFiles {
 
   #lost(name: string): Error {
     return storageError(
-      'corrupt',
+      'disk',
       `state ${this.#directory} is corrupt: ${name} was deleted or truncated`,
     );
   }
