@@ -4,6 +4,7 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { CURRENT_FEATURE } from '../../apps/e2e/src/testing/release/features.js';
 import { linkPackages } from '../build/link-packages.js';
 import { run, temporaryFolder } from '../release/host.js';
 import { ROOT } from '../workspace/files.js';
@@ -38,6 +39,10 @@ export function checkOutWithCurrentBuild(release: string): string {
   // An npm script must neither install nor build, because both would change shared files.
   replaceFile(path.join(tree, 'tools/ensure-deps.mjs'), '');
   replaceFile(path.join(tree, 'tools/start.mjs'), START_WITHOUT_BUILD);
+  // Tests wait until a new cluster has the build's feature number.
+  const features = path.join(tree, 'apps/e2e/src/testing/release/features.ts');
+  const source = fs.readFileSync(features, 'utf8');
+  replaceFile(features, source.replace(/(?<=CURRENT_FEATURE = )\d+/, String(CURRENT_FEATURE)));
   return tree;
 }
 

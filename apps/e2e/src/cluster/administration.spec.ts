@@ -28,7 +28,7 @@ import {
 const PREFIX = 'app/config/';
 const directory = mkdtempSync(join(tmpdir(), 'administration-'));
 const certificates = join(directory, 'certs');
-const archive = pathToFileURL(mkdtempSync(join(directory, 'archive-'))).href;
+let report: string;
 let cluster: TestCluster;
 let connection: string[];
 const bystanders: Bystander[] = [];
@@ -93,9 +93,8 @@ async function servedSerial({ clientUrl }: HttpServerProcess): Promise<string | 
   return serial;
 }
 
-beforeAll(async () => {
-  writeFileSync(join(directory, 'password'), 'secret');
-  const report = await ctl(`certs init ${certificates} --hosts 127.0.0.1 --users root,host`);
+async function startCluster(build: MemberBuild): Promise<void> {
+  const archive = pathToFileURL(mkdtempSync(join(directory, 'archive-'))).href;
   const flagsOf = (title: string): string[] =>
     report
       .split('\n\n')
@@ -107,13 +106,22 @@ beforeAll(async () => {
     tls: true,
     flags: [...flagsOf('conclave-node'), '--bcrypt-cost=4', `--backup-url=${archive}`],
     gatewayFlags: () => flagsOf('conclave-gateway'),
-    before: async (created) => void (created.tls = credentials('root')),
+    before: async (created) => {
+      created.tls = credentials('root');
+      for (const member of created.members) member.build = build;
+    },
   });
   connection = [
     ...flagsOf('etcdctl and conclavectl as root'),
     `--endpoints=${cluster.gatewayUrl}`,
     '--command-timeout=30s',
   ];
+}
+
+beforeAll(async () => {
+  writeFileSync(join(directory, 'password'), 'secret');
+  report = await ctl(`certs init ${certificates} --hosts 127.0.0.1 --users root,host`);
+  await startCluster('node');
 });
 beforeEach(() => apply(declaration('app', PREFIX)));
 afterEach(() => Promise.all(bystanders.splice(0).map((one) => one.stop())));
@@ -178,10 +186,17 @@ describe('a bystander does not notice', () => {
     await expectUndisturbed();
   });
 
-  exhaustiveOnly(testWithCommits(PREVIOUS_RELEASE))('a downgrade and an upgrade', async () => {
+  exhaustiveOnly(testWithCommits(PREVIOUS_RELEASE))('a downgrade and a finalization', async () => {
     await bundleRelease(PREVIOUS_RELEASE);
-    await restartMembers(`node-${PREVIOUS_RELEASE}`);
-    await restartMembers('node');
+    // A cluster that this build has bootstrapped is already finalized.
+    const previous = `node-${PREVIOUS_RELEASE}` as const;
+    await Promise.all(bystanders.splice(0).map((one) => one.stop()));
+    await cluster.stop();
+    await startCluster(previous);
+    await apply(declaration('app', PREFIX));
+    await Promise.all(cluster.gateways.map(startBystander));
+    for (const build of ['node', previous, 'node'] as const) await restartMembers(build);
+    await ctl('upgrade finalize');
     await expectUndisturbed();
   });
 

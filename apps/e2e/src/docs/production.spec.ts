@@ -47,6 +47,9 @@ const SYSTEMD_ROOT = process.env['SYSTEMD_ROOT'];
 const ALREADY_DONE = /lacks member\.key/;
 /** The exit code of `doctor` is ignored, because a busy machine causes warnings. */
 const DOCTOR = /^conclavectl doctor(.*\\\n)*.*/m;
+/** Only a cluster that an earlier release has bootstrapped can be downgraded. */
+const OLD_BUILD =
+  isExhaustive && SYSTEMD_ROOT === undefined ? (`node-${RELEASE_0_4}` as const) : null;
 
 let site: Site;
 let [n1, n2, n3, workstation] = [] as unknown as [Host, Host, Host, Host];
@@ -183,7 +186,12 @@ async function write(value: string): Promise<void> {
 }
 
 test('the setup gives a cluster with TLS, authentication and a backup', async () => {
+  if (OLD_BUILD !== null) {
+    await bundleRelease(RELEASE_0_4);
+    for (const host of hosts) host.install(OLD_BUILD);
+  }
   for (const step of SETUP_STEPS) await follow(SETUP, step);
+  if (OLD_BUILD !== null) await restartWith('node');
   await expectHealthy();
   const report = await follow(SETUP, '5. Check the cluster and the backup');
   expect(report).toContain(': 3 members');
@@ -510,9 +518,9 @@ test('withdrawn access stays withdrawn', async () => {
             await expectHealthy();
           },
         },
-        'a downgrade': {
-          run: () => bundleRelease(RELEASE_0_4).then(() => restartWith(`node-${RELEASE_0_4}`)),
-        },
+      }),
+      ...(OLD_BUILD !== null && {
+        'a downgrade': { run: () => restartWith(OLD_BUILD) },
         'an upgrade': { run: () => restartWith('node') },
       }),
     },
