@@ -65,7 +65,7 @@ jobs:
           path: dist/failures
           if-no-files-found: ignore
 
-  # These parts start containers, so they run directly on the runner.
+  # These parts start containers or use loop devices, so they run directly on the runner.
   host:
     name: ${{ matrix.part }}
     runs-on: ubuntu-latest
@@ -73,7 +73,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [systemd, compose, compose-guide, compose-hosts, helm, kubeadm, linux-release]
+        part:
+          [power-cuts, systemd, compose, compose-guide, compose-hosts, helm, kubeadm, linux-release]
     env:
       DOCKER_HOST: unix:///var/run/docker.sock
       HELM_TEST_FLAGS: --kubeconfig /tmp/kubeconfig --image conclave:test --set image.pullPolicy=Never

@@ -17,6 +17,7 @@ import type { Pipeline } from './pipeline.js';
 import {
   createCondaPrefix,
   installContainerPackages,
+  installFileSystemPackages,
   installReleaseTestPackages,
 } from './prerequisites.js';
 import { saveFailedSeed } from './seeds.js';
@@ -211,6 +212,19 @@ export const LONG_PARTS: readonly Part[] = [
     run(pipeline) {
       build(pipeline);
       runCommands(pipeline, 'npm run -s bench -- churn');
+    },
+  },
+  {
+    name: 'power-cuts',
+    summary: 'Power cuts and write errors on ext4 and XFS',
+    needsTestPrograms: false,
+    run(pipeline) {
+      pipeline.step('install the file system tools', installFileSystemPackages);
+      build(pipeline);
+      runCommands(
+        pipeline,
+        'CONCLAVE_E2E=1 POWER_CUTS=30 unshare --mount npx jest --verbose chaos/power-cuts',
+      );
     },
   },
   {

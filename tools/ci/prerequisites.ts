@@ -62,6 +62,10 @@ export function installContainerPackages(): boolean {
   return aptInstall(CONTAINER_PACKAGES);
 }
 
+export function installFileSystemPackages(): boolean {
+  return aptInstall(['e2fsprogs', 'gcc', 'libc6-dev', 'xfsprogs', 'xz-utils']);
+}
+
 function aptInstall(packages: readonly string[]): boolean {
   // The installation can still succeed if only some package lists were updated.
   install('apt-get', ['update']);
