@@ -30,7 +30,9 @@ function busiestClients(facts: ClusterFacts): BusiestClient[] {
   const all = serversOf(facts).flatMap(({ name, metrics }) =>
     (metrics?.all(BUSIEST_CLIENT_METRIC) ?? []).map(({ labels, value: share }) => {
       const { gateway = '', client = '', type = '' } = labels;
-      const server = gateway === '' ? name : `the gateway ${escapeText(gateway)}`;
+      // The label is "NAME at ADDRESS", and the default name is "gateway".
+      const label = escapeText(gateway).replace(/^gateway /, '');
+      const server = gateway === '' ? name : `the gateway ${label}`;
       return { server, isRelayed: gateway !== '', client, type, share };
     }),
   );

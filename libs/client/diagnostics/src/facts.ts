@@ -60,6 +60,8 @@ export interface EndpointFacts extends Pick<ClusterFacts, 'silent'> {
   readonly leaderless?: readonly string[];
   /** The check was given peer URLs, and has tried them too. */
   readonly hasPeerUrls?: boolean;
+  /** The check was given data directories. */
+  readonly hasDataDirs?: boolean;
 }
 
 export interface ClusterFacts {

@@ -82,6 +82,7 @@ test.each<[string, MemberOverrides]>([
 test.each([
   ['', 0.9, 'n3', 'stop the client at 10.0.0.7'],
   ['g1 at 10.0.0.2', 0.9, 'the gateway g1 at 10.0.0.2', 'stop the client at 10.0.0.7'],
+  ['gateway at 10.0.0.2', 0.9, 'the gateway at 10.0.0.2', 'stop the client at 10.0.0.7'],
   ['', 0.01, 'n3', 'all clients'],
 ])(
   'names the busiest client of an overload (gateway "%s", share %d)',
@@ -404,3 +405,10 @@ test.each([false, true])(
     expect(finding?.cure.includes('--peer-urls')).toBe(!hasPeerUrls);
   },
 );
+
+test.each([false, true])('no-answer suggests --data-dir unless it was given: %s', (hasDataDirs) => {
+  const silent = [{ url: 'http://a:2379', fault: 'connection refused' }];
+  expect(diagnoseCluster({ silent, hasDataDirs })[0]?.cure.includes('--data-dir')).toBe(
+    !hasDataDirs,
+  );
+});

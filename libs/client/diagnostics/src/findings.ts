@@ -87,9 +87,12 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
   return [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...unreachable];
 }
 
-function noAnswer(silent: Finding, { hasPeerUrls }: EndpointFacts): Finding {
+function noAnswer(silent: Finding, { hasPeerUrls, hasDataDirs }: EndpointFacts): Finding {
   const next = hasPeerUrls ? '' : advice`, or try: ${runDoctor('--peer-urls URLS')}`;
-  const cure = advice`${silent.cure}; a member that is still starting, or has started without a quorum, listens only on its peer URL, so read its log${next}`;
+  const exited = hasDataDirs
+    ? ''
+    : '; if the members exit because of their data, run doctor on their hosts with --data-dir';
+  const cure = advice`${silent.cure}${exited}; a member that is still starting, or has started without a quorum, listens only on its peer URL, so read its log${next}`;
   return { ...silent, level: 'trouble', code: 'no-answer', cure };
 }
 

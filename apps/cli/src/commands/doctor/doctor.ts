@@ -119,6 +119,7 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
   const findings = diagnoseCluster(
     {
       ...facts,
+      hasDataDirs: sources.dataDirs.length > 0,
       hasPeerUrls: sources.peerURLs.length > 0,
       expectsGateways: service.type.startsWith('compose'),
       hasGatewayPerMember: service.type === 'compose-hosts',
