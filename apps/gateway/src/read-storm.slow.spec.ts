@@ -107,10 +107,12 @@ describe.each([
   beforeEach(() => {
     storm = new Storm(server, fields);
     storm.run(1, 0.5);
-    storm.run(8, 4);
+    // The queue is longest before the overload is detected.
+    storm.run(2, 4);
   });
 
   test('costs only its client, and ends with its cause', () => {
+    storm.run(6, 4);
     storm.run(5, 4);
     const { culprit, ...others } = storm.outcomes;
     expect(others).toEqual({ bystander: SERVED, renewal: SERVED });

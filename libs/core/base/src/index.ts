@@ -213,7 +213,7 @@ export { requestTimeoutMs } from './request-timeout.js';
 export { type Operation, runGenerator } from './run-generator.js';
 export { type SharedRead, SharedReads, type SharingReader } from './calls/shared-reads.js';
 export { type OwnerMember, isCopyOf, ownerRecord } from './cluster-copy.js';
-export { BUSIEST_CLIENT_METRIC, BusiestClientGauge } from './metrics/busiest-client-gauge.js';
+export { BUSIEST_CLIENT_METRIC, BusiestClientGauge } from './scheduling/busiest-client-gauge.js';
 export { FEED_STOP_REASONS, type FeedStopReason } from './metrics/feed-metrics.js';
 export { PollLoop, type Pollable } from './poll-loop.js';
 export type { Priority, RequestRunner, ScheduledRequest, Ticket } from './scheduling/flow.js';

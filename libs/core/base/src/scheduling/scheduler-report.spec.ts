@@ -1,4 +1,4 @@
-import { BUSIEST_CLIENT_METRIC } from '../metrics/busiest-client-gauge.js';
+import { BUSIEST_CLIENT_METRIC } from './busiest-client-gauge.js';
 import { NO_PROBE, type Probe } from '../ports/probe.js';
 import { FlowTable } from './flow.js';
 import { SchedulerReport } from './scheduler-report.js';

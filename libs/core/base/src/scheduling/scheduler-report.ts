@@ -1,5 +1,5 @@
 /** The metrics and the log line of a `RequestScheduler`. */
-import { BusiestClientGauge } from '../metrics/busiest-client-gauge.js';
+import { BusiestClientGauge } from './busiest-client-gauge.js';
 import type { Probe } from '../ports/probe.js';
 import type { FlowTable } from './flow.js';
 

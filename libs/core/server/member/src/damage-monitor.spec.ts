@@ -4,10 +4,16 @@ import { DamageMonitor } from './damage-monitor.js';
 const DAMAGE: Verdict = { type: 'damaged', part: 'state', message: 'a checksum mismatch' };
 
 /** Returns the actions of member 1, which is the leader, in the minute after the verdict. */
-function actionsAfter(verdict: Verdict, voters: bigint[], connected: bigint[]): string[] {
+function actionsAfter(
+  verdict: Verdict,
+  voters: bigint[],
+  connected: bigint[],
+  snapshots = 0,
+): string[] {
   const actions: string[] = [];
   const replica = {
     memberId: 1n,
+    installedSnapshots: 0,
     isLeader: true,
     isConnected: (id: bigint) => connected.includes(id),
     transferLeader: (to: bigint) => {
@@ -28,6 +34,7 @@ function actionsAfter(verdict: Verdict, voters: bigint[], connected: bigint[]): 
   });
   monitor.verify(true);
   finish(verdict);
+  replica.installedSnapshots += snapshots;
   for (let nowMs = 0; nowMs < 60_000; nowMs += 100) monitor.poll(nowMs);
   return actions;
 }
@@ -45,3 +52,7 @@ test.each<Verdict>([INTACT, { type: 'unknown', message: 'EMFILE' }])(
     expect(actionsAfter(verdict, [1n, 2n, 3n], [2n, 3n])).toEqual([]);
   },
 );
+
+test('a verdict does not apply to a state that was installed later', () => {
+  expect(actionsAfter(DAMAGE, [1n, 2n, 3n], [2n, 3n], 1)).toEqual([]);
+});

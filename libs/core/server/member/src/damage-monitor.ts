@@ -21,7 +21,10 @@ const STEP_MS = 2_000;
 export type VerifyData = (isUrgent: boolean, done: (verdict: Verdict) => void) => () => void;
 
 export interface DamageMonitorPorts {
-  readonly replica: Pick<Replica, 'memberId' | 'isLeader' | 'isConnected' | 'transferLeader'>;
+  readonly replica: Pick<
+    Replica,
+    'memberId' | 'isLeader' | 'isConnected' | 'transferLeader' | 'installedSnapshots'
+  >;
   readonly probe: Probe;
   readonly verifyData: VerifyData | undefined;
   voters(): readonly bigint[];
@@ -32,6 +35,8 @@ export class DamageMonitor {
   readonly #ports: DamageMonitorPorts;
   #check: { readonly isUrgent: boolean; readonly cancel: () => void } | null = null;
   #damage: Damage | null = null;
+  /** The replica's count at the start of the last check. A later snapshot has replaced the damaged state. */
+  #installedSnapshots = 0;
   #transferCount = 0;
   #transferDueMs = 0;
   /** Since when the other voters have had a quorum. */
@@ -47,12 +52,17 @@ export class DamageMonitor {
     if (verifyData === undefined || this.#isClosed) return;
     if (this.#check !== null && (this.#check.isUrgent || !isUrgent)) return;
     this.#check?.cancel();
+    this.#installedSnapshots = this.#ports.replica.installedSnapshots;
     this.#check = { isUrgent, cancel: verifyData(isUrgent, (verdict) => this.#verified(verdict)) };
   }
 
   poll(nowMs: number): void {
     if (this.#damage === null || this.#isClosed) return;
     const { replica } = this.#ports;
+    if (replica.installedSnapshots !== this.#installedSnapshots) {
+      this.#damage = this.#replaceableMs = null;
+      return this.verify(true);
+    }
     const voters = this.#ports.voters();
     const others = voters.filter((id) => id !== replica.memberId && replica.isConnected(id));
     if (replica.isLeader) this.#transferLeadership(others, nowMs);

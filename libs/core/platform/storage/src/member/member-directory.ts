@@ -243,7 +243,7 @@ export class MemberDirectory implements DataDirectory {
     const pathFile = logPathFile(this.#member);
     if (pathFile === LOG_NAMES.pathFile || !fs.existsSync(at(pathFile))) return;
     await renameDurably(at(pathFile), at(LOG_NAMES.pathFile));
-    this.#neededFiles = this.#neededFiles.with(-1, LOG_NAMES.pathFile);
+    this.#neededFiles = [...this.#neededFiles.slice(0, -1), LOG_NAMES.pathFile];
     this.files.readSync(LOG_NAMES.pathFile);
   }
 

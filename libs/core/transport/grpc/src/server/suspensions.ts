@@ -1,7 +1,7 @@
 /**
  * The connections that may not start calls, because even rejecting them takes too much of the
- * server's time. Their calls wait in the client, where they expire at no cost to the server. Open streams continue,
- * so renewals and watches are not delayed.
+ * server's time. Their calls wait in the client, where they expire at no cost to the server.
+ * Open streams continue, so renewals and watches are not delayed.
  *
  * Connections resume in turn, at a rate that keeps failed calls below `WASTED_SHARE` of the time.
  */
