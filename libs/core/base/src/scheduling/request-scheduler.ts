@@ -38,6 +38,9 @@ import { TimeBudget } from './time-budget.js';
 
 const PERIOD_MS = 200;
 const PEAK_MS = 30_000;
+/** `isSlow` holds for `SLOW_HOLD_MS` after the mean latency has exceeded this. */
+const SLOW_MS = 100;
+const SLOW_HOLD_MS = 5_000;
 const SCAN_MS = 50;
 /** In an overload, a request may wait for at least this long, or for a quarter of a shorter timeout. */
 const WAIT_MS_MIN = 500;
@@ -106,6 +109,7 @@ export class RequestScheduler {
   #isDispatchScheduled = false;
   /** Since the last poll. */
   #hasShed = false;
+  #slowUntilMs = 0;
   #scannedMs = 0;
   #finishedMs = 0;
   #periodStartMs = 0;
@@ -144,9 +148,9 @@ export class RequestScheduler {
     this.#report = new SchedulerReport(ports.probe, options.type);
   }
 
-  /** Whether requests are taking longer than the target. */
+  /** Whether requests have recently taken long, as they also do if they wait in another server's queue. */
   get isSlow(): boolean {
-    return this.#capacity.isCongested || this.#capacity.isLate;
+    return this.#capacity.isLate || this.#periodStartMs < this.#slowUntilMs;
   }
 
   /**
@@ -259,6 +263,8 @@ export class RequestScheduler {
       this.#queue.length > 0 || this.#hasShed,
     );
     this.#hasShed = false;
+    if (this.#capacity.isCongested || this.#capacity.latencyMs > SLOW_MS)
+      this.#slowUntilMs = nowMs + SLOW_HOLD_MS;
     if (nowMs - this.#periodStartMs >= PERIOD_MS) this.#endPeriod(nowMs);
     if (this.#queue.length > 0) this.#scheduleDispatch();
   }
