@@ -41,6 +41,8 @@ const PEAK_MS = 30_000;
 /** `isSlow` holds for `SLOW_HOLD_MS` after the mean latency has exceeded this. */
 const SLOW_MS = 100;
 const SLOW_HOLD_MS = 5_000;
+/** Until this cost was served, the capacity is unknown, and so is a client's share. */
+const SERVED_MIN = 64;
 const SCAN_MS = 50;
 /** In an overload, a request may wait for at least this long, or for a quarter of a shorter timeout. */
 const WAIT_MS_MIN = 500;
@@ -168,7 +170,8 @@ export class RequestScheduler {
       return false;
     const flow = this.#flows.get(clientAddress, priority);
     const cost = costOf({ requestBytes });
-    if (!this.#flows.exceedsShare(flow, this.#servedPeak)) return false;
+    if (this.#servedPeak < SERVED_MIN || !this.#flows.exceedsShare(flow, this.#servedPeak))
+      return false;
     const waitMs = this.#waitMsMax(timeoutMs, false) * SHEDDING_SHARE;
     const isLate =
       this.#queue.costBefore(flow, cost) + this.#unsubmitted > (this.#served * waitMs) / DEMAND_MS;
