@@ -24,7 +24,7 @@ import { RoutedUnaryCall } from './unary-call.js';
 /** Above that of a member, whose latency it includes. */
 const TARGET_MS = 500;
 /** Members limit their own work, and a few slow readers must not fill the window. */
-const WINDOW_MIN = 96;
+const LIST_WINDOW_MIN = 64;
 const QUEUED_READ_BYTES_MAX = 32 * 1024 * 1024;
 
 export function createSchedulers(
@@ -34,7 +34,12 @@ export function createSchedulers(
 ): RouterContext['schedulers'] {
   const create = (type: RequestType, queuedBytesMax = QUEUED_READ_BYTES_MAX): RequestScheduler =>
     new RequestScheduler(
-      { type, targetMs: TARGET_MS, windowMin: WINDOW_MIN, queuedBytesMax },
+      {
+        type,
+        targetMs: TARGET_MS,
+        ...(type === 'list' && { windowMin: LIST_WINDOW_MIN }),
+        queuedBytesMax,
+      },
       { probe, scheduler, clock, isAvailable },
     );
   const write = create('write', Math.max(QUEUED_READ_BYTES_MAX, 2 * responseBytesMax));
