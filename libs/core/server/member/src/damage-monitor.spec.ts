@@ -13,7 +13,6 @@ function actionsAfter(
   const actions: string[] = [];
   const replica = {
     memberId: 1n,
-    installedSnapshots: 0,
     isLeader: true,
     isConnected: (id: bigint) => connected.includes(id),
     transferLeader: (to: bigint) => {
@@ -21,10 +20,12 @@ function actionsAfter(
       actions.push(`transfer to ${to}`);
     },
   };
+  let installed = 0;
   let finish!: (result: Verdict) => void;
   const monitor = new DamageMonitor({
     replica,
     probe: NO_PROBE,
+    installedSnapshots: () => installed,
     voters: () => voters,
     stop: () => actions.push('stop'),
     verifyData: (_isUrgent, done) => {
@@ -34,7 +35,7 @@ function actionsAfter(
   });
   monitor.verify(true);
   finish(verdict);
-  replica.installedSnapshots += snapshots;
+  installed += snapshots;
   for (let nowMs = 0; nowMs < 60_000; nowMs += 100) monitor.poll(nowMs);
   return actions;
 }

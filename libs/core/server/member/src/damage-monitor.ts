@@ -21,12 +21,10 @@ const STEP_MS = 2_000;
 export type VerifyData = (isUrgent: boolean, done: (verdict: Verdict) => void) => () => void;
 
 export interface DamageMonitorPorts {
-  readonly replica: Pick<
-    Replica,
-    'memberId' | 'isLeader' | 'isConnected' | 'transferLeader' | 'installedSnapshots'
-  >;
+  readonly replica: Pick<Replica, 'memberId' | 'isLeader' | 'isConnected' | 'transferLeader'>;
   readonly probe: Probe;
   readonly verifyData: VerifyData | undefined;
+  installedSnapshots(): number;
   voters(): readonly bigint[];
   stop(message: string): void;
 }
@@ -52,14 +50,14 @@ export class DamageMonitor {
     if (verifyData === undefined || this.#isClosed) return;
     if (this.#check !== null && (this.#check.isUrgent || !isUrgent)) return;
     this.#check?.cancel();
-    this.#installedSnapshots = this.#ports.replica.installedSnapshots;
+    this.#installedSnapshots = this.#ports.installedSnapshots();
     this.#check = { isUrgent, cancel: verifyData(isUrgent, (verdict) => this.#verified(verdict)) };
   }
 
   poll(nowMs: number): void {
     if (this.#damage === null || this.#isClosed) return;
     const { replica } = this.#ports;
-    if (replica.installedSnapshots !== this.#installedSnapshots) {
+    if (this.#ports.installedSnapshots() !== this.#installedSnapshots) {
       this.#damage = this.#replaceableMs = null;
       return this.verify(true);
     }

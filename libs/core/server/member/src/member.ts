@@ -360,6 +360,7 @@ export class Member {
       replica,
       probe: ports.probe,
       verifyData: ports.verifyData,
+      installedSnapshots: () => replica.timeline.installedSnapshots,
       voters: () => replica.machine.confState.voters,
       stop: (message) => ports.fatal(message, 'corrupt'),
     });

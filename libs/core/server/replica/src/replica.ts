@@ -65,7 +65,6 @@ const IDLE_NOTICE_MS = 4_000;
 const NOTHING = (): void => undefined;
 
 export class Replica implements ReplicaView {
-  installedSnapshots = 0;
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly electionMs: number;
@@ -424,7 +423,6 @@ export class Replica implements ReplicaView {
   }
 
   #snapshotInstalled(): void {
-    this.installedSnapshots++;
     this.timeline.snapshotInstalled();
     this.#proposer.snapshotInstalled(this.machine.appliedTerm);
     this.watches.restored();

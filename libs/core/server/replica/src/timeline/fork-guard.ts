@@ -41,6 +41,8 @@ const LOG_MS = 30_000;
 const FORKS_MAX = 100;
 
 export class ForkGuard implements ReplicaTimeline {
+  /** How often a snapshot has replaced the state and the log. */
+  installedSnapshots = 0;
   /** The highest commit index that a peer of the same timeline has reported in this run. */
   peerCommit: Index = 0;
   readonly #log: LogEpochs;
@@ -79,6 +81,7 @@ export class ForkGuard implements ReplicaTimeline {
   }
 
   snapshotInstalled(): void {
+    this.installedSnapshots++;
     this.#log.reset();
   }
 
