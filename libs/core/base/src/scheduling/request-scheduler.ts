@@ -87,7 +87,7 @@ export interface RequestSchedulerPorts {
   readonly probe: Probe;
   readonly scheduler: Scheduler;
   readonly clock: Pick<Clock, 'monotonicMs' | 'idleMs'>;
-  /** The Raft log, if the requests are writes. */
+  /** The Raft log, if the requests are writes on a member. */
   readonly log?: { readonly appliedIndex: number };
   /** Returns false during an outage, when late requests are no sign of an overload. */
   isAvailable?(): boolean;
@@ -97,7 +97,7 @@ export interface RequestSchedulerPorts {
 
 export class RequestScheduler {
   readonly #ports: RequestSchedulerPorts;
-  readonly #isWrite: boolean;
+  readonly #hasLog: boolean;
   readonly #isList: boolean;
   readonly #queuedBytesMax: number;
   readonly #flows = new FlowTable();
@@ -122,7 +122,7 @@ export class RequestScheduler {
   #served = 0;
   /** Shares follow the recent peak of `#served`, or shedding would lower them and cause more shedding. */
   #servedPeak = 0;
-  /** The cost that has passed `sheds`, such as reads that await their confirmation. Some never arrives. */
+  /** The cost that has passed `sheds`, such as reads that await their confirmation. It decays. */
   #unsubmitted = 0;
   #lightInFlight = 0;
   #heavyInFlight = 0;
@@ -140,7 +140,7 @@ export class RequestScheduler {
 
   constructor(options: RequestSchedulerOptions, ports: RequestSchedulerPorts) {
     this.#ports = ports;
-    this.#isWrite = ports.log !== undefined;
+    this.#hasLog = ports.log !== undefined;
     this.#isList = options.type === 'list';
     this.#queuedBytesMax = options.queuedBytesMax;
     this.#capacity = new CapacityWindow(
@@ -226,14 +226,14 @@ export class RequestScheduler {
       this.#served += cost;
     }
     if (isServed && cohort !== null) this.#capacity.observe(cost, nowMs - startedMs, nowMs);
-    if (isServed && this.#isWrite) {
+    if (isServed && this.#hasLog) {
       // The log is first in, first out, so earlier writes are no longer in it.
       if (cohort !== null) this.#capacity.releaseBefore(cohort.startMs);
       this.#heavyWindow.observe(startedMs, nowMs, this.#heavyInFlight);
       this.#remote.countLocal(cost);
     }
     if (ticket.wasQueued) this.#queue.charge(ticket.flow, responseBytes / BYTES_PER_UNIT);
-    this.#end(ticket, this.#isWrite && !isServed);
+    this.#end(ticket, this.#hasLog && !isServed);
   }
 
   /** Reports a large response, whose work continues until its reader has taken it. */
@@ -251,8 +251,8 @@ export class RequestScheduler {
     if (ticket === null) return;
     this.#overload.abandoned(nowMs - request.startMs, ticket.timeoutMs);
     // A write keeps its place, because its entry remains in the log.
-    if (ticket.cohort !== null && !this.#isWrite) this.#capacity.remove(ticket.cohort, ticket.cost);
-    this.#end(ticket, this.#isWrite && ticket.isStarted);
+    if (ticket.cohort !== null && !this.#hasLog) this.#capacity.remove(ticket.cohort, ticket.cost);
+    this.#end(ticket, this.#hasLog && ticket.isStarted);
   }
 
   /** Must be called periodically. */
@@ -299,7 +299,7 @@ export class RequestScheduler {
   /** A light write overtakes those that wait only for the window of heavy clients. */
   #mayOvertake({ flow, isHeavy }: Ticket): boolean {
     if (this.#queue.length === 0) return true;
-    if (isHeavy || flow.queue.length > 0 || !this.#isWrite) return false;
+    if (isHeavy || flow.queue.length > 0 || !this.#hasLog) return false;
     if (!this.#capacity.isCongested || flow.priority === 'high') return true;
     if (this.#starving.length > 0) return false;
     return this.#queue.cost === this.#queue.heavyCost && !this.#overload.isOverloaded;
@@ -307,7 +307,7 @@ export class RequestScheduler {
 
   #mayStart(ticket: Ticket, nowMs: number): boolean {
     if (!this.#hasCapacity(ticket)) return false;
-    if (!ticket.isHeavy || !this.#isWrite) return true;
+    if (!ticket.isHeavy || !this.#hasLog) return true;
     const isProtecting = this.#flows.hasLightClient(nowMs) || this.#remote.hasLightClient(nowMs);
     if (this.#heavyInFlight < (isProtecting ? this.#heavyWindow.size : WINDOW_MAX)) return true;
     this.#heavyWindow.isLimiting ||= isProtecting;
@@ -418,8 +418,7 @@ export class RequestScheduler {
       this.#isFlood(ticket) ||
       waitedMs >= ticket.timeoutMs;
     // The protection of light clients must not cost a heavy one its deadline.
-    if (!isRejected && !(this.#isWrite && ticket.isHeavy && this.#hasCapacity(ticket)))
-      return false;
+    if (!isRejected && !(this.#hasLog && ticket.isHeavy && this.#hasCapacity(ticket))) return false;
     this.#queue.removeOldest(flow);
     if (waitedMs >= ticket.timeoutMs && !this.#isProgressing) {
       this.#end(ticket, false);
@@ -448,7 +447,7 @@ export class RequestScheduler {
 
   #isFlood(ticket: Ticket): boolean {
     return (
-      this.#isWrite && ticket.isHeavy && this.#heavyInFlight + this.#queue.heavyCost > WINDOW_MAX
+      this.#hasLog && ticket.isHeavy && this.#heavyInFlight + this.#queue.heavyCost > WINDOW_MAX
     );
   }
 
