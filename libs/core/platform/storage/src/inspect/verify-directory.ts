@@ -6,6 +6,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { type Damage, INTACT, type Verdict, isDamage } from '@conclave/base';
 import { PEER_FILES, type VerifyData } from '@conclave/member';
+import { UncachedReader } from '../files/uncached-reader.js';
 import { decodeCurrent, decodeIdentity } from '../member/member-files.js';
 import { NO_ROWS, type StateCheck, allRows, verifyState } from '../rocksdb/verify-state.js';
 
@@ -64,7 +65,9 @@ export function backgroundVerifier(dataDir: string): VerifyData {
   return (isUrgent, done) => {
     const controller = new AbortController();
     const { signal } = controller;
-    void verifyDirectory(dataDir, allRows(signal, isUrgent ? 0 : PAUSE_FACTOR)).then((verdict) =>
+    // An urgent check concerns a snapshot, which was read through the page cache.
+    const check = isUrgent ? allRows(signal) : allRows(signal, PAUSE_FACTOR, new UncachedReader());
+    void verifyDirectory(dataDir, check).then((verdict) =>
       process.nextTick(() => signal.aborted || done(ignoreSmallFiles(verdict))),
     );
     return () => controller.abort();

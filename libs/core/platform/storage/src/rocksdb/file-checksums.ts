@@ -7,6 +7,7 @@
  */
 import * as fs from 'node:fs';
 import { crc32c } from '@conclave/base';
+import type { UncachedReader } from '../files/uncached-reader.js';
 import { maskedCrc } from './torn-manifest.js';
 import { XXH3_BYTES_MIN, xxh3 } from './xxh3.js';
 
@@ -24,14 +25,25 @@ interface BlockHandle {
   readonly size: number;
 }
 
+/** Reads from the file's offset `at`, and returns the number of bytes. */
+type Fill = (buffer: Buffer, at: number) => Promise<number>;
+
 /** `pause` runs before each read. Throws its errors and those of the file system. */
 export async function hasValidChecksums(
   file: string,
   pause: () => Promise<void>,
+  uncached?: UncachedReader,
 ): Promise<boolean> {
   const handle = await fs.promises.open(file);
+  const fill: Fill = async (buffer, at) => {
+    await pause();
+    if (uncached === undefined) return (await handle.read(buffer, 0, buffer.length, at)).bytesRead;
+    const bytes = await uncached.read(file, at, buffer.length);
+    buffer.set(bytes);
+    return bytes.length;
+  };
   try {
-    const window = new FileWindow(handle, (await handle.stat()).size, pause);
+    const window = new FileWindow((await handle.stat()).size, fill);
     return await (file.endsWith('.sst') ? isValidTable(window) : isValidBlobFile(window));
   } catch (error) {
     if ((error as Error).name === 'RangeError') return false;
@@ -43,28 +55,23 @@ export async function hasValidChecksums(
 
 class FileWindow {
   readonly size: number;
-  readonly #handle: fs.promises.FileHandle;
-  readonly #pause: () => Promise<void>;
+  readonly #fill: Fill;
   #buffer = Buffer.allocUnsafe(READ_BYTES);
   #start = 0;
   #end = 0;
 
-  constructor(handle: fs.promises.FileHandle, size: number, pause: () => Promise<void>) {
-    this.#handle = handle;
+  constructor(size: number, fill: Fill) {
     this.size = size;
-    this.#pause = pause;
+    this.#fill = fill;
   }
 
   /** The bytes are valid until the next call. Throws a `RangeError` if the file lacks them. */
   async read(at: number, length: number): Promise<Buffer> {
     if (at < 0 || length > BLOCK_BYTES_MAX) throw new RangeError('invalid block');
     if (at < this.#start || at + length > this.#end) {
-      await this.#pause();
       if (length > this.#buffer.length) this.#buffer = Buffer.allocUnsafe(length);
-      const { bytesRead } = await this.#handle.read(
-        this.#buffer,
-        0,
-        Math.max(length, READ_BYTES),
+      const bytesRead = await this.#fill(
+        this.#buffer.subarray(0, Math.max(length, READ_BYTES)),
         at,
       );
       if (bytesRead < length) throw new RangeError('the file is too short');

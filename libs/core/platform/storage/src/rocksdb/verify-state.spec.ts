@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { DiskFailure } from '@conclave/base';
+import { UncachedReader } from '../files/uncached-reader.js';
 import { IncomingDirectory } from '../member/state-files.js';
 import { temporaryDirectory } from '../testing/temporary.js';
 import { RocksEngine } from './rocks-engine.js';
@@ -45,6 +46,8 @@ beforeEach(async () => {
   await close(engine);
 });
 
+afterEach(() => jest.restoreAllMocks());
+
 test('an intact state is verified without a change, also while it is open', async () => {
   const before = files();
   expect(await verifyState(directory, allRows())).toEqual({ type: 'intact' });
@@ -82,6 +85,34 @@ test.each(['.sst', '.blob', 'MANIFEST'])('a failure to open %s is not damage', a
   fs.symlinkSync(file, file);
   expect(await verifyState(directory, allRows())).toMatchObject({ type: 'unknown' });
   await expect(RocksEngine.open(directory)).rejects.not.toMatchObject({ code: 'corrupt' });
+});
+
+test.each(['.sst', '.blob'])(
+  'damage to %s is found while the page cache hides it',
+  async (name) => {
+    const reader = new UncachedReader();
+    const verify = () => verifyState(directory, allRows(undefined, 0, reader));
+    expect(await verify()).toEqual({ type: 'intact' });
+    const read = reader.read.bind(reader);
+    reader.read = async (file, at, length) =>
+      (await read(file, at, length)).fill(0xa5, 0, file.endsWith(name) && at === 0 ? 8 : 0);
+    expect(await verify()).toMatchObject({
+      type: 'damaged',
+      message: expect.stringContaining(name),
+    });
+  },
+);
+
+test('a lack of descriptors is not damage, and no check starts near the limit', async () => {
+  const error = Object.assign(new Error(`${find('.sst')}: Too many open files`), { code: 'EIO' });
+  const check = jest.fn(() => Promise.reject(error));
+  expect(await verifyState(directory, check)).toMatchObject({ type: 'unknown' });
+  jest.spyOn(fs.promises, 'readFile').mockResolvedValueOnce('Max open files  20  20  files');
+  expect(await verifyState(directory, check)).toEqual({
+    type: 'unknown',
+    message: expect.stringContaining('raise the limit'),
+  });
+  expect(check).toHaveBeenCalledTimes(1);
 });
 
 test('an aborted check has no verdict', async () => {

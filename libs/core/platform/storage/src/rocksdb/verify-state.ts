@@ -10,7 +10,8 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type DiskFailure, INTACT, type Verdict, verdictOf } from '@conclave/base';
-import { diskFailure } from '../storage-error.js';
+import type { UncachedReader } from '../files/uncached-reader.js';
+import { diskFailure, storageError } from '../storage-error.js';
 import { type RocksDatabase, openRocks } from './binding.js';
 import { checkBlobFiles } from './blob-files.js';
 import { hasCurrentFormat } from './state-format.js';
@@ -23,6 +24,8 @@ const READ_ONLY = {
   tableCacheIndexAndFilterBlocks: false,
 };
 const FILE_NAME = /\b(?:\d{6,}\.(?:sst|blob|log)|(?:MANIFEST|OPTIONS)-\d+|CURRENT|IDENTITY)\b/g;
+/** The text of EMFILE and ENFILE. The failed instance has closed its files, so the error cannot be reproduced. */
+const NO_DESCRIPTOR = /too many open files/i;
 const SPARE_DESCRIPTORS = 16;
 const SCAN_ROWS = 1_000;
 const READ_BYTES = 1024 * 1024;
@@ -34,9 +37,13 @@ export const NO_ROWS: StateCheck = () => Promise.resolve();
 
 /**
  * Verifies the checksums of all rows. Each read of a file is followed by a pause of `pauseFactor`
- * times its duration.
+ * times its duration. `uncached` also finds damage that the page cache hides from RocksDB.
  */
-export function allRows(signal?: AbortSignal, pauseFactor = 0): StateCheck {
+export function allRows(
+  signal?: AbortSignal,
+  pauseFactor = 0,
+  uncached?: UncachedReader,
+): StateCheck {
   return async (database, directory) => {
     let resumedMs = performance.now();
     const pause = async (): Promise<void> => {
@@ -45,12 +52,18 @@ export function allRows(signal?: AbortSignal, pauseFactor = 0): StateCheck {
         await sleep((performance.now() - resumedMs) * pauseFactor, undefined, { signal });
       resumedMs = performance.now();
     };
-    for (const name of await listDataFiles(database)) {
-      // The file existed when the database was opened, so a compaction has replaced it.
-      const isValid = await hasValidChecksums(path.join(directory, name), pause).catch(
-        (error: NodeJS.ErrnoException) => error.code === 'ENOENT' || Promise.reject(error),
+    /** Returns null if a compaction has replaced the file since the database was opened. */
+    const isValid = (name: string, reader?: UncachedReader): Promise<boolean | null> =>
+      hasValidChecksums(path.join(directory, name), pause, reader).catch(
+        (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? null : Promise.reject(error)),
       );
-      if (!isValid) return scanRows(database, signal);
+    for (const name of await listDataFiles(database)) {
+      if ((await isValid(name, uncached)) !== false) continue;
+      if (uncached === undefined || !(await isValid(name))) return scanRows(database, signal);
+      throw storageError(
+        'corrupt',
+        `state ${directory} is corrupt: ${name} is intact only in the page cache`,
+      );
     }
   };
 }
@@ -77,6 +90,7 @@ export async function verifyState(directory: string, check: StateCheck): Promise
 }
 
 async function verifyOnce(directory: string, check: StateCheck): Promise<Verdict> {
+  await checkDescriptors(directory);
   const before = await manifestSizes(directory);
   const error = await read(directory, check).then(() => null, unwrap);
   if (error === null) return INTACT;
@@ -85,7 +99,7 @@ async function verifyOnce(directory: string, check: StateCheck): Promise<Verdict
     ? { type: 'damaged', part: 'state', message: `state ${directory} is corrupt: ${message}` }
     : verdictOf('state', error);
   if (verdict.type !== 'damaged') return verdict;
-  await checkDescriptors(directory);
+  if (NO_DESCRIPTOR.test(message)) return { type: 'unknown', message };
   for (const name of filesIn(message)) {
     const exists = await readThrough(path.join(directory, name));
     // A running member deletes its write-ahead log at any time, and a table after a manifest edit.
@@ -161,15 +175,18 @@ async function readThrough(file: string): Promise<boolean> {
   }
 }
 
-/** Throws unless this process could open all files at once, as RocksDB does. */
+/** RocksDB opens all tables at once. Throws if Linux reports that this would exhaust the member's descriptors. */
 async function checkDescriptors(directory: string): Promise<void> {
-  const count = (await fs.promises.readdir(directory)).length + SPARE_DESCRIPTORS;
-  const handles: fs.promises.FileHandle[] = [];
-  try {
-    while (handles.length < count) handles.push(await fs.promises.open(directory));
-  } finally {
-    await Promise.all(handles.map((handle) => handle.close()));
-  }
+  const { readFile, readdir } = fs.promises;
+  const limits = await readFile('/proc/self/limits', 'utf8').catch(() => '');
+  const limit = /^Max open files +(\d+)/m.exec(limits)?.[1];
+  if (limit === undefined) return;
+  const needed = (await readdir(directory)).length + SPARE_DESCRIPTORS;
+  const open = await readdir('/proc/self/fd').catch(() => []);
+  if (open.length + needed <= Number(limit)) return;
+  throw new Error(
+    `verifying ${directory} needs ${needed} file descriptors, but ${open.length} of ${limit} are in use; raise the limit on open files`,
+  );
 }
 
 async function manifestSizes(directory: string): Promise<string> {
