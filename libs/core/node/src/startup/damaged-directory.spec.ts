@@ -1,14 +1,14 @@
 /** Damages each file in a listing of the only member's directory. `chaos/damage-matrix.spec.ts` does so in a cluster. */
 import { randomBytes } from 'node:crypto';
-import * as fs from 'node:fs';
+import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { assertDefined, encodeUtf8, isDamage } from '@conclave/base';
 import { type Contents, type Risk, encodeRecoveryRequest } from '@conclave/member';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
-import { RequestFiles, readMemberFilesSync } from '@conclave/storage';
+import { FileLogDisk, RequestFiles, readMemberFilesSync } from '@conclave/storage';
 import { readDirectory, verifyRows } from '@conclave/storage/inspect';
-import { sampledEach } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly, sampledEach } from '@conclave/testkit/exhaustive';
 import { type Harm, damageFiles, listFileKinds } from '@conclave/testkit/file-damage';
 import { until } from '@conclave/testkit/until';
 import { KvService } from '@conclave/wire';
@@ -46,9 +46,9 @@ async function create(wal: string | null): Promise<void> {
   fs.cpSync(directory, intact, { recursive: true });
 }
 
-function reset(): void {
+function reset(source = intact): void {
   fs.rmSync(directory, { recursive: true });
-  fs.cpSync(intact, directory, { recursive: true });
+  fs.cpSync(source, directory, { recursive: true });
 }
 
 /** Returns the revision of a new write. */
@@ -91,6 +91,27 @@ function prepareContinue(
   new RequestFiles(dataDir).write(request, null);
 }
 
+/** Starts the member, and copies its directory after each change to the WAL by the recovery. */
+async function copyAfterEachWrite(): Promise<string[]> {
+  const copies: string[] = [];
+  for (const method of ['createSync', 'writeSync', 'removeSync', 'close'] as const) {
+    const real = FileLogDisk.prototype[method];
+    jest.spyOn(FileLogDisk.prototype, method).mockImplementation(function (
+      this: FileLogDisk,
+      ...parts: unknown[]
+    ) {
+      Reflect.apply(real, this, parts);
+      if (method === 'close' && copies.length === 0) return;
+      const copy = fs.mkdtempSync(join(root, 'crash-'));
+      fs.cpSync(directory, copy, { recursive: true });
+      copies.push(copy);
+      if (method === 'close') jest.restoreAllMocks();
+    });
+  }
+  await expectAllData();
+  return copies;
+}
+
 /** The start must agree with the verifier. */
 async function expectRecovery(mayBeLost: boolean): Promise<void> {
   const contents = await readDirectory(dataDir, { walDir });
@@ -112,7 +133,8 @@ sampledEach<[string, string | null]>(
   [['with --wal-dir', join(directory, 'wal')]],
 )('%s', (_name, wal) => {
   beforeAll(() => create(wal));
-  beforeEach(reset);
+  beforeEach(() => reset());
+  afterEach(() => jest.restoreAllMocks());
 
   sampledEach<Harm>(test, ['emptied'], ['deleted', 'overwritten'])(
     'each file is %s',
@@ -135,6 +157,39 @@ sampledEach<[string, string | null]>(
     prepareContinue(await readDirectory(dataDir), []);
     await expectRefusal();
     await expectRecovery(false);
+  });
+
+  exhaustiveOnly(test).each(['identity', 'current', 'mark'])(
+    'a recovery from a lost %s file can be completed after a crash at any write',
+    async (name) => {
+      const { logDirectory } = readMemberFilesSync(dataDir);
+      fs.rmSync(join(name === 'mark' ? logDirectory : join(dataDir, 'member'), name));
+      prepareContinue(await readDirectory(dataDir, { walDir }), ['lost-writes']);
+      const copies = await copyAfterEachWrite();
+      expect(copies.length).toBeGreaterThan(4);
+      for (const copy of copies) {
+        reset(copy);
+        const contents = await readDirectory(dataDir, { walDir });
+        if (contents.damage !== null) prepareContinue(contents, ['lost-writes']);
+        expect(await expectAllData()).toBeGreaterThan(1e9);
+      }
+    },
+    ALL_FILES_MS_MAX,
+  );
+
+  test('a bad block among the applied entries needs no operator', async () => {
+    const { readSync } = fs;
+    const unreadable = assertDefined(VALUES[1], 'a value');
+    let failures = 0;
+    jest.spyOn(fs, 'readSync').mockImplementation((...parts) => {
+      const length = readSync(...parts);
+      if (!Buffer.from(parts[1].buffer, parts[1].byteOffset, length).includes(unreadable))
+        return length;
+      failures++;
+      throw Object.assign(new Error('injected'), { code: 'EIO' });
+    });
+    await expectAllData();
+    expect(failures).toBeGreaterThan(0);
   });
 
   test('a manifest that has lost its flushes costs no table', async () => {

@@ -1,4 +1,4 @@
-import { type LogDisk, Random } from '@conclave/base';
+import { ConclaveError, type LogDisk, Random } from '@conclave/base';
 import { salvageLog } from './recovery/salvage.js';
 import { CONF, LogHarness, OPTIONS, entry, opened, text } from './testing/log-harness.js';
 import type { LogSlice } from './types.js';
@@ -82,6 +82,24 @@ describe('at start-up', () => {
     h.append([large(32)]);
     flipEntry(h, 31);
     expect([repair(h, stateAt(30)), repair(h, stateAt(32))]).toEqual([false, false]);
+  });
+
+  test.each([
+    [3, 'EIO', true],
+    [3, 'ESTALE', false],
+    [27, 'EIO', false],
+    [31, 'EIO', false],
+  ])('if reading entry %d fails with %s, the repair returns %s', (index, code, isRepaired) => {
+    const h = filled();
+    // Only zeros follow this group, which the mark does not cover.
+    h.append([entry(31, 1, `${'y'.repeat(9_000)}\x0031xxx`)]);
+    const read = h.disk.readSync.bind(h.disk);
+    h.disk.readSync = (...parts) => {
+      const bytes = read(...parts);
+      if (Buffer.from(bytes).includes(`\0${index}xxx`)) throw new ConclaveError(code, 'injected');
+      return bytes;
+    };
+    expect([h.restart().ok, repair(h, stateAt(25))]).toEqual([false, isRepaired]);
   });
 
   test.each([0, 1, 2])('repeats a repair that a crash interrupted after %d writes', (writes) => {

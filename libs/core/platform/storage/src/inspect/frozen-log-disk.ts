@@ -13,6 +13,7 @@ import * as path from 'node:path';
 import { ConclaveError, type DiskDone, EMPTY_BYTES, type LogDisk, assert } from '@conclave/base';
 import { segmentSequence } from '@conclave/log';
 import { listLogFiles } from '../log/log-paths.js';
+import { diskError } from '../storage-error.js';
 
 const CHUNK_BYTES = 1024 * 1024;
 const HEAD_BYTES = 4096;
@@ -60,8 +61,12 @@ export class FrozenLogDisk implements LogDisk {
     const wanted = Math.max(0, Math.min(length, size - offset));
     const bytes = into && into.length >= wanted ? into.subarray(0, wanted) : new Uint8Array(wanted);
     const stored = Math.max(0, Math.min(wanted, copyAt - offset));
-    const read = readAt(fd, offset, stored, bytes);
-    if (read.length < stored) return read;
+    try {
+      const read = readAt(fd, offset, stored, bytes);
+      if (read.length < stored) return read;
+    } catch (error) {
+      throw diskError(error, `read ${name}`);
+    }
     const from = Math.max(0, offset - copyAt);
     bytes.fill(0, stored).set(copy.subarray(from, from + wanted - stored), stored);
     return bytes;

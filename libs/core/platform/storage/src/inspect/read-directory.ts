@@ -47,7 +47,8 @@ async function readOnce(dataDir: string, { scratch, walDir }: ReadOptions): Prom
       if (!identity || !disk)
         return { commit: 0, term: 0, damage: `the WAL was not found in ${logDirectory}` };
       const log = dumpLog(disk, identity, firstSegment, visit);
-      const isRepairable = !log.ok && isDamage(log) && typeof state !== 'string';
+      const isRepairable =
+        !log.ok && (isDamage(log) || log.code === 'disk') && typeof state !== 'string';
       const salvaged = isRepairable && salvageLog(disk, identity, firstSegment, state);
       if (salvaged) {
         // The next start repairs the log. The state's last entry supersedes those visited so far.

@@ -32,6 +32,7 @@ import {
   segmentName,
 } from '../format/segment-header.js';
 import { withCommitAtLeast } from '../requests.js';
+import { BadBlockReader } from './bad-blocks.js';
 import { writeGeneration } from './new-generation.js';
 import { listSegments, readHeader, readMark } from './recovery.js';
 import { SegmentReader, corrupt, groupAt, toLogError } from './segment-scan.js';
@@ -41,6 +42,8 @@ const READ_BYTES = 1024 * 1024;
 /** Everything that a damaged log adds to the state. The methods throw the disk's errors. */
 export interface SalvagedLog {
   readonly hardState: HardState;
+  /** Whether a part of the log could not be read. */
+  readonly hasBadBlocks: boolean;
   entries(): Iterable<Entry>;
   /** Durably writes a new generation, and returns its only segment. */
   writeSync(): number;
@@ -70,6 +73,7 @@ export function salvageLog(
   const start = { generation: mark.generation + 1, sequence, nextGroup, cut, hardState };
   return {
     hardState,
+    hasBadBlocks: suffix.source.hasBadBlocks,
     *entries() {
       const reader = new EntryReader(
         disk,
@@ -89,6 +93,7 @@ export function salvageLog(
 /** The last consecutive valid groups. The constructor throws if there is damage after the marked group. */
 class IntactSuffix {
   readonly mark: LogMark;
+  readonly source: BadBlockReader;
   /** It leaves a gap, so that a partly written generation is not mistaken for the log's next segment. */
   readonly freeSequence: number;
   index: EntryIndex | null = null;
@@ -102,9 +107,10 @@ class IntactSuffix {
   constructor(disk: LogDisk, identity: LogIdentity, firstSegment: number) {
     const names = disk.list();
     const mark = (this.mark = readMark(disk, names, identity));
+    this.source = new BadBlockReader(disk, mark);
     const sequences = listSegments(names).filter((sequence) => sequence >= firstSegment);
     for (const sequence of sequences) {
-      const reader = new SegmentReader(disk, segmentName(sequence));
+      const reader = new SegmentReader(this.source, segmentName(sequence));
       const header = readHeader(reader, identity, sequence);
       if (header !== null && header.generation !== mark.generation) continue;
       if (sequence > mark.sequence) {

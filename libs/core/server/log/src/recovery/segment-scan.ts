@@ -18,6 +18,8 @@ import {
 import { SEGMENT_HEADER_BYTES } from '../format/segment-header.js';
 import type { LogErrorCode } from '../types.js';
 
+type SegmentSource = Pick<LogDisk, 'size' | 'readSync' | 'areZero'>;
+
 /** Small enough to stay in the CPU cache between the read and the verification. */
 const WINDOW_BYTES = 256 * 1024;
 
@@ -25,12 +27,12 @@ const WINDOW_BYTES = 256 * 1024;
 export class SegmentReader {
   readonly name: string;
   readonly size: number;
-  readonly #disk: LogDisk;
+  readonly #disk: SegmentSource;
   readonly #window = new Uint8Array(WINDOW_BYTES);
   #bytes: Uint8Array = new Uint8Array(0);
   #at = 0;
 
-  constructor(disk: LogDisk, name: string) {
+  constructor(disk: SegmentSource, name: string) {
     this.#disk = disk;
     this.name = name;
     this.size = disk.size(name);

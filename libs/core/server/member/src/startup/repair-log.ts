@@ -26,14 +26,14 @@ export function repairLog(
   failed: OpenedLog & { readonly ok: false },
   done: (log: OpenedLog) => void,
 ): void {
-  if (!isDamage(failed)) return done(failed);
+  if (!isDamage(failed) && failed.code !== 'disk') return done(failed);
   const { logDisk, current } = home;
   // A full disk is no reason to give up the data.
   const cannotWrite = ({ message }: { readonly message: string }): void =>
     done({ ok: false, code: 'disk', message: `${failed.message}; the repair failed: ${message}` });
   readStateSummary(engine, (_, state) => {
     const salvaged = state && salvageLog(logDisk, options, current.firstSegment, state);
-    if (!salvaged) return done(failed);
+    if (!salvaged || !(isDamage(failed) || salvaged.hasBadBlocks)) return done(failed);
     let firstSegment: number;
     try {
       firstSegment = salvaged.writeSync();
