@@ -4,6 +4,7 @@
  */
 import { type Engine, fatalCauseOf } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
+import { restoreIdentity } from './config/derived-identity.js';
 import type { NodeContext } from './node-context.js';
 
 const RENAME_RETRY_MS = 60_000;
@@ -51,8 +52,10 @@ export class DirectoryUpkeep {
   }
 
   async #check(): Promise<void> {
-    const { opened, telemetry } = this.#context;
-    for (const path of await opened.home.restoreFiles(this.#engine()))
+    const { config, opened, telemetry } = this.#context;
+    const restored = await opened.home.restoreFiles(this.#engine());
+    restored.push(...(await restoreIdentity(opened.home.path, config.derivedIdentity)));
+    for (const path of restored)
       telemetry.log('warn', 'restored a deleted or altered file', { path, advice: ADVICE });
   }
 }

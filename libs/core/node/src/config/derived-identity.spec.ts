@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { deriveIdentity, storeIdentity } from './derived-identity.js';
+import { deriveIdentity, restoreIdentity, storeIdentity } from './derived-identity.js';
 import { type HostNetwork, resolveHosts, selectAddress } from './host-address.js';
 
 /** A public interface with the default route, and a private one in 10.0.0.0/24. */
@@ -163,4 +163,15 @@ test('an unlisted address is not corrected during a recovery', () => {
   start(IDENTICAL, PUBLIC_ONLY);
   fs.mkdirSync(join(dataDir, 'member.saved-20260301T093000000Z'));
   expect(start(IDENTICAL, host('10.0.0.2'))).toEqual(at('192.0.2.10'));
+});
+
+test('a running member writes a deleted or emptied file again', async () => {
+  const identity = { name: 'a', address: '10.0.0.1', isLocal: true };
+  const file = join(dataDir, 'identity.json');
+  expect(await restoreIdentity(dataDir, null)).toEqual([]);
+  expect(await restoreIdentity(dataDir, identity)).toEqual([file]);
+  fs.writeFileSync(file, '');
+  expect(await restoreIdentity(dataDir, identity)).toEqual([file]);
+  storeIdentity(dataDir, identity);
+  expect(await restoreIdentity(dataDir, identity)).toEqual([]);
 });

@@ -19,7 +19,7 @@ import {
   splitDiscoveryUrls,
 } from '@conclave/process';
 import { findPreviousData, holdsMember } from '@conclave/storage';
-import { writeFileDurablySync } from '@conclave/storage/files';
+import { differs, writeFileDurably, writeFileDurablySync } from '@conclave/storage/files';
 import { FLAG_TABLE, type NodeFlags } from './flag-table.js';
 import {
   type HostNetwork,
@@ -205,8 +205,23 @@ function readIdentity(dataDir: string, errors: string[]): DerivedIdentity | null
 
 /** The caller holds the lock of the data directory. */
 export function storeIdentity(dataDir: string, identity: DerivedIdentity): void {
-  const text = `${JSON.stringify({ version: VERSION, ...identity })}\n`;
+  const text = encode(identity);
   const file = join(dataDir, FILE);
   if (existsSync(file) && readFileSync(file, 'utf8') === text) return;
   writeFileDurablySync(file, text, { mode: 0o644 });
+}
+
+/** Writes the file of a running member again if it was deleted or altered, and then returns its path. */
+export async function restoreIdentity(
+  dataDir: string,
+  identity: DerivedIdentity | null,
+): Promise<string[]> {
+  const file = join(dataDir, FILE);
+  if (identity === null || !(await differs(file, Buffer.from(encode(identity))))) return [];
+  await writeFileDurably(file, encode(identity), { mode: 0o644 });
+  return [file];
+}
+
+function encode(identity: DerivedIdentity): string {
+  return `${JSON.stringify({ version: VERSION, ...identity })}\n`;
 }

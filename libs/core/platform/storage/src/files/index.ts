@@ -10,3 +10,4 @@ export {
   writeFileDurably,
   writeFileDurablySync,
 } from './durable-file.js';
+export { differs } from './file-system.js';
