@@ -265,3 +265,14 @@ test('a damaged copy completes no quorum, and a damaged log loses writes', () =>
   });
   expect(loses).toContainEqual(expect.stringContaining('any writes after index 20'));
 });
+
+test('a rejoin compares the state of a member that has lost its WAL', () => {
+  const own = stopped(20, {
+    damage: { type: 'damaged', part: 'log', message: '' },
+    isUnusable: true,
+  });
+  expect(risksOf('rejoin', own, [led(2, 30, FORCED)])).toEqual(['lost-writes']);
+  const survey = surveyOf([own, led(2), led(3)]);
+  const { loses } = assessRecovery({ action: 'rejoin', survey, own, name: 'm1', peerURLs: [] });
+  expect(loses).toEqual([expect.stringContaining('after index 20, because the WAL of m1')]);
+});

@@ -169,8 +169,9 @@ function assessRejoin(view: View): Assessment {
     objections.push({ risk: 'no-quorum', text });
   }
   const unshared = target === undefined ? [`any writes that only ${name} still has`] : [];
-  if (own === 'unreadable' || own.damage?.part === 'log') {
-    const unknown = `unknown, because the data of ${name} cannot be read; nothing, unless the cluster was recovered or reverted after ${name} last served`;
+  const usuallyNothing = `nothing, unless the cluster was recovered or reverted after ${name} last served`;
+  if (own === 'unreadable') {
+    const unknown = `unknown, because the data of ${name} cannot be read; ${usuallyNothing}`;
     return { objections, loses: target === undefined ? unshared : [unknown], target };
   }
   const led = running.filter(({ hasLeader }) => hasLeader);
@@ -201,7 +202,13 @@ function assessRejoin(view: View): Assessment {
   if (lacksEntries ? retained === 0 : !hasEpochs && !isListed)
     return { objections, loses: [incomparable(name)], target };
   const entries = lossesOf(target, { copies: lacksEntries ? [own] : [] });
-  return { objections, loses: entries.map((text) => `any writes among ${text}`), target };
+  const loses = entries.map((text) => `any writes among ${text}`);
+  if (own.damage?.part === 'log') {
+    loses.push(
+      `unknown after index ${own.lastIndex}, because the WAL of ${name} is damaged or missing; ${usuallyNothing}`,
+    );
+  }
+  return { objections, loses, target };
 }
 
 function incomparable(name: string): string {
