@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto';
 import { cpSync, readdirSync, rmSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
-import { sampledEach } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly, sampledEach } from '@conclave/testkit/exhaustive';
 import { HARMS, type Harm, damageFiles, listFileKinds } from '@conclave/testkit/file-damage';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
@@ -117,6 +117,11 @@ async function followDoctor(): Promise<void> {
   };
   if (!notes.some((note) => note.includes('conclavectl recover restore')))
     return operator.follow(choices[0]?.steps.flatMap(({ commands }) => commands) ?? []);
+  await restoreBackup();
+}
+
+async function restoreBackup(): Promise<void> {
+  const { members } = cluster;
   const restore = 'conclavectl recover restore all.backup --accept lost-writes -- USUAL-FLAGS';
   await operator.follow(members.map(({ name }) => `${restore}  # on ${name}`));
   start(members);
@@ -197,3 +202,23 @@ test('a damaged snapshot is not installed, and its sender replaces itself', asyn
   expect(await settle()).toBe('serves');
   expect(readdirSync(receiver.dataDir).filter((name) => name.startsWith('member.'))).toEqual([]);
 });
+
+exhaustiveOnly(test)(
+  'if the only copy is damaged, a new member refuses it and advises a restore',
+  async () => {
+    const [survivor, joiner, lost] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+    await reset();
+    damageOneValue(survivor);
+    for (const { dataDir } of [joiner, lost]) rmSync(join(dataDir, 'member'), { recursive: true });
+    await operator.follow([`conclavectl recover continue -- USUAL-FLAGS  # on ${survivor.name}`]);
+    start([survivor]);
+    await healthy(survivor);
+    start([joiner]);
+    for (const member of [joiner, survivor]) await logged(member, 'no member can join');
+    await operator.must(`conclavectl put still serving --endpoints ${survivor.clientUrl}`);
+    await stop([survivor, joiner], 'SIGTERM');
+    await restoreBackup();
+    expect(await settle()).toBe('serves');
+  },
+  4 * CASE_MS_MAX,
+);

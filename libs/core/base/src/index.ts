@@ -207,7 +207,7 @@ export {
 export type { Tracer } from './ports/tracer.js';
 export { prefixEnd, prefixRangeEnd } from './prefix.js';
 export { ETCD_DEFAULTS } from './defaults.js';
-export { REPLACE_MEMBER_ADVICE } from './text/replace-advice.js';
+export { ONLY_COPY_DAMAGED_ADVICE, REPLACE_MEMBER_ADVICE } from './text/replace-advice.js';
 export { type Timer, TimerWheel } from './collections/timer-wheel.js';
 export { requestTimeoutMs } from './request-timeout.js';
 export { type Operation, runGenerator } from './run-generator.js';

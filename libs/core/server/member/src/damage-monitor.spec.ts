@@ -35,6 +35,9 @@ function actionsAfter(
   });
   monitor.verify(true);
   finish(verdict);
+  const first = finish;
+  monitor.verify(true);
+  if (verdict.type === 'damaged' && finish !== first) actions.push('verify again');
   installed += snapshots;
   for (let nowMs = 0; nowMs < 60_000; nowMs += 100) monitor.poll(nowMs);
   return actions;

@@ -7,6 +7,7 @@
  */
 import {
   type Damage,
+  ONLY_COPY_DAMAGED_ADVICE,
   type Probe,
   REPLACE_MEMBER_ADVICE,
   type Verdict,
@@ -49,6 +50,8 @@ export class DamageMonitor {
     const { verifyData } = this.#ports;
     if (verifyData === undefined || this.#isClosed) return;
     if (this.#check !== null && (this.#check.isUrgent || !isUrgent)) return;
+    // A peer that keeps requesting snapshots repeats its report.
+    if (isUrgent && this.#damage !== null) return;
     this.#check?.cancel();
     this.#installedSnapshots = this.#ports.installedSnapshots();
     this.#check = { isUrgent, cancel: verifyData(isUrgent, (verdict) => this.#verified(verdict)) };
@@ -86,8 +89,7 @@ export class DamageMonitor {
     if (this.#damage === null) return;
     probe.log('error', 'found damage in the data directory', {
       error: this.#damage.message,
-      advice:
-        'this member stops once the others have a quorum without it; if no other member has the data, restore a backup',
+      advice: `this member stops once the others have a quorum without it; ${ONLY_COPY_DAMAGED_ADVICE}`,
     });
   }
 

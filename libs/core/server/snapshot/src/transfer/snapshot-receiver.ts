@@ -1,7 +1,14 @@
-import { assertLe, type DiskFailure, hexId, type Probe } from '@conclave/base';
+import {
+  assertLe,
+  type DiskFailure,
+  hexId,
+  ONLY_COPY_DAMAGED_ADVICE,
+  type Probe,
+} from '@conclave/base';
 import type { SnapshotAckState, SnapshotBeginFrame, SnapshotMeta } from '@conclave/wire';
 import { STREAM_START } from '../rows/row-stream.js';
 import {
+  DAMAGED_SNAPSHOT,
   type IncomingEvents,
   type IncomingStream,
   type ReadSnapshotHeader,
@@ -270,7 +277,11 @@ export class SnapshotReceiver {
   }
 
   #failed(incoming: IncomingSnapshot, text: string): void {
-    this.#ports.probe.log('error', 'cannot use snapshot', { error: text });
+    const advice = `if the sender logs "found damage in the data directory", another member takes over; ${ONLY_COPY_DAMAGED_ADVICE}`;
+    this.#ports.probe.log('error', 'cannot use snapshot', {
+      error: text,
+      ...(text.startsWith(DAMAGED_SNAPSHOT) && { advice }),
+    });
     const stream = this.#stream;
     this.#abandon();
     if (stream !== null) this.#sendAck(stream, incoming.id, 'refused', 0, 0, text);
