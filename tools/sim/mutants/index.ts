@@ -6,6 +6,7 @@ import { ARCHIVE } from './archive.js';
 import { AUTO_JOIN } from './auto-join.js';
 import { CLUSTER } from './cluster.js';
 import { CONSENSUS } from './consensus.js';
+import { DAMAGE_UNIT } from './damage.js';
 import { FAILOVER, FAILOVER_UNIT } from './failover.js';
 import { FEED_UNIT } from './feed.js';
 import { MEMBERSHIP } from './membership.js';
@@ -29,6 +30,7 @@ const LEVELS = {
     ACCIDENTS_UNIT,
     RECOVERY_UNIT,
     FAILOVER_UNIT,
+    DAMAGE_UNIT,
     FEED_UNIT,
     ACCESS_UNIT,
     SERVICE_UNIT,

@@ -1,0 +1,55 @@
+/** Mutants of the protection against lost and damaged files. */
+import type { Mutant } from './mutant.js';
+
+const STORAGE = 'libs/core/platform/storage/src';
+
+export const DAMAGE_UNIT: Mutant[] = [
+  {
+    id: '661',
+    what: 'the WAL segments keep the extension .log',
+    tests: 'log/log-paths.spec',
+    file: `${STORAGE}/log/log-paths.ts`,
+    find: 'files.filter((file) => nameOf(file) !== file)',
+    replace: 'files.slice(0, 0)',
+  },
+  {
+    id: '662',
+    what: 'a running member overlooks a truncated table',
+    tests: 'member/restore-files.spec',
+    file: `${STORAGE}/rocksdb/live-files.ts`,
+    find: 'size < bytes',
+    replace: 'size < 0',
+  },
+  {
+    id: '663',
+    what: 'a damaged snapshot is installed',
+    tests: 'rocksdb/verify-state.spec',
+    file: `${STORAGE}/member/state-files.ts`,
+    find: "verdict.type !== 'intact'",
+    replace: "verdict.type === 'unknown'",
+  },
+  {
+    id: '664',
+    what: 'a start creates a database over existing tables',
+    tests: 'rocksdb/verify-state.spec',
+    file: `${STORAGE}/rocksdb/open-database.ts`,
+    find: 'createIfMissing: isNew',
+    replace: 'createIfMissing: true',
+  },
+  {
+    id: '665',
+    what: 'a readable state cannot continue without its WAL',
+    tests: 'startup/damaged-directory.spec',
+    file: `${STORAGE}/inspect/read-directory.ts`,
+    find: '!identity || isOtherLog',
+    replace: '!identity || !disk || isOtherLog',
+  },
+  {
+    id: '666',
+    what: 'a file is reported as written before its directory is synced',
+    tests: 'certs/src/pair-files.spec',
+    file: `${STORAGE}/files/durable-file.ts`,
+    find: '  syncParentSync(to);',
+    replace: '',
+  },
+];
