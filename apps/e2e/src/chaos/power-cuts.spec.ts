@@ -8,12 +8,14 @@ import { MaintenanceService } from '@conclave/wire';
 import { CacheDisks } from '../testing/chaos/cache-disks.js';
 import { RawCallError, RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { healthy, runApp, until } from '../testing/process.js';
+import { healthy, httpGet, runApp, until } from '../testing/process.js';
 
 const CUTS = Number(process.env['POWER_CUTS'] ?? 0);
 const SEED = testSeed(process.env);
 /** With this many cuts, no flush of the rename is skipped. */
 const EXHAUSTIVE_CUTS = 30;
+/** A recovery has about this many times more flushes than the rename. */
+const RECOVERY_STEP = 8;
 const TIMEOUT_MS = 300_000 + 60_000 * CUTS;
 const SAVED = join(__dirname, '../../testdata/release/directory-formats.tar.xz');
 /** The log is truncated and changes its segment within seconds. */
@@ -139,6 +141,58 @@ async function cutFinalization(flush: number): Promise<boolean> {
   return isInterrupted;
 }
 
+async function prepareContinue(): Promise<void> {
+  const flags = cluster!.memberArguments(member(0));
+  const result = await runApp('cli', [
+    'recover',
+    'continue',
+    '--accept',
+    'lost-writes',
+    '--',
+    ...flags,
+  ]);
+  expect(result).toMatchObject({ code: 0 });
+}
+
+/** Returns whether the member serves. Otherwise, it has exited. */
+async function tryStart(cutFlush?: number): Promise<boolean> {
+  cluster!.startMember(member(0));
+  const { process, clientUrl } = member(0);
+  await disks.send('pid', 0, process.pid);
+  if (cutFlush !== undefined) await disks.cut([0], cutFlush);
+  await until(
+    'the member serves or exits',
+    async () => process.exit !== null || (await httpGet(`${clientUrl}/health`)).status === 200,
+  );
+  clients.splice(0, 1, new RawClient(clientUrl))[0]!.close();
+  return process.exit === null;
+}
+
+/** Returns false if the member served before that flush. The power is then cut afterward. */
+async function cutContinue(lost: string, flush: number): Promise<boolean> {
+  await disks.shell(`cd 0; rm -r data; cp -a intact data; rm -rf data/member/${lost}; sync -f .`);
+  await prepareContinue();
+  const isInterrupted = !(await tryStart(flush));
+  expect(isInterrupted && !(await disks.isOff(0))).toBe(false);
+  await disks.cut([0]);
+  await member(0).process.ended;
+  await disks.reboot(0);
+  if (!(await tryStart())) {
+    expect([flush, isInterrupted, member(0).process.output]).toEqual([
+      flush,
+      true,
+      expect.stringContaining('run the command again'),
+    ]);
+    await prepareContinue();
+    await start([0]);
+  }
+  const { header } = await clients[0]!.put({ key: encodeUtf8('new') });
+  const hasGap = header!.revision > 1e9;
+  expect({ flush, hasGap, lost: await lostWrites(0) }).toEqual({ flush, hasGap: true, lost: [] });
+  await member(0).process.stop();
+  return isInterrupted;
+}
+
 (CUTS > 0 ? describe : describe.skip).each(['ext4', 'xfs'] as const)(
   `%s, SEED=${SEED} (requires POWER_CUTS)`,
   (type) => {
@@ -206,6 +260,23 @@ async function cutFinalization(flush: number): Promise<boolean> {
         await startCluster(1);
         const stepMax = Math.ceil(EXHAUSTIVE_CUTS / CUTS);
         for (let flush = 1; await cutFinalization(flush);) flush += 1 + random.below(stepMax);
+      },
+      TIMEOUT_MS,
+    );
+
+    test.each(['nothing', 'identity', 'raft/mark'])(
+      'cuts during recover continue lose no write if %s is lost',
+      async (lost) => {
+        await startCluster(1);
+        await put(0, 3_000);
+        // A shutdown flushes the state, so only the WAL has the second write.
+        await member(0).process.stop();
+        await start([0]);
+        await put(0, 3_000);
+        await member(0).process.stop('SIGKILL');
+        await disks.shell('cp -a 0/data 0/intact');
+        const stepMax = Math.ceil((RECOVERY_STEP * EXHAUSTIVE_CUTS) / CUTS);
+        for (let flush = 1; await cutContinue(lost, flush);) flush += 1 + random.below(stepMax);
       },
       TIMEOUT_MS,
     );
