@@ -16,6 +16,7 @@ import { REPO_ROOT } from '../testing/paths.js';
 import {
   type MemberBuild,
   RELEASE_0_4,
+  RELEASE_0_5,
   bundleRelease,
   httpGet,
   run as runProgram,
@@ -47,9 +48,10 @@ const SYSTEMD_ROOT = process.env['SYSTEMD_ROOT'];
 const ALREADY_DONE = /lacks member\.key/;
 /** The exit code of `doctor` is ignored, because a busy machine causes warnings. */
 const DOCTOR = /^conclavectl doctor(.*\\\n)*.*/m;
+const OLD_RELEASE = SYSTEMD_ROOT === undefined ? RELEASE_0_4 : RELEASE_0_5;
 /** Only a cluster that an earlier release has bootstrapped can be downgraded. */
 const OLD_BUILD =
-  isExhaustive && SYSTEMD_ROOT === undefined ? (`node-${RELEASE_0_4}` as const) : null;
+  isExhaustive || SYSTEMD_ROOT !== undefined ? (`node-${OLD_RELEASE}` as const) : null;
 
 let site: Site;
 let [n1, n2, n3, workstation] = [] as unknown as [Host, Host, Host, Host];
@@ -186,11 +188,12 @@ async function write(value: string): Promise<void> {
 }
 
 test('the setup gives a cluster with TLS, authentication and a backup', async () => {
+  for (const step of SETUP_STEPS.slice(0, 2)) await follow(SETUP, step);
   if (OLD_BUILD !== null) {
-    await bundleRelease(RELEASE_0_4);
+    await bundleRelease(OLD_RELEASE);
     for (const host of hosts) host.install(OLD_BUILD);
   }
-  for (const step of SETUP_STEPS) await follow(SETUP, step);
+  for (const step of SETUP_STEPS.slice(2)) await follow(SETUP, step);
   if (OLD_BUILD !== null) await restartWith('node');
   await expectHealthy();
   const report = await follow(SETUP, '5. Check the cluster and the backup');
@@ -287,7 +290,7 @@ test('a dead member is replaced', async () => {
   const [block = ''] = codeBlocks(EMERGENCIES, 'sh', 'Replace a dead member');
   expect(await run(n3, block)).toContain('nothing to do: n3 is a member of the running cluster');
   await n3.crash();
-  await run(n3, 'rm -r /var/lib/conclave/data/member/raft');
+  await run(n3, `rm -r /var/lib/conclave/data/member/${OLD_BUILD === null ? 'raft' : 'log'}`);
   expect(await run(n3, block)).toContain('n3 is prepared');
   expect(directories()[2]).toEqual(['member', expect.stringMatching(/^member\.saved-/)]);
   await write('replaced');
