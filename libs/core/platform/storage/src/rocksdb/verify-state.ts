@@ -24,7 +24,7 @@ const READ_ONLY = {
   tableCacheIndexAndFilterBlocks: false,
 };
 const FILE_NAME = /\b(?:\d{6,}\.(?:sst|blob|log)|(?:MANIFEST|OPTIONS)-\d+|CURRENT|IDENTITY)\b/g;
-/** The text of EMFILE and ENFILE. The failed instance has closed its files, so the error cannot be reproduced. */
+/** The text of EMFILE and ENFILE. They cannot be reproduced once the instance has closed its files. */
 const NO_DESCRIPTOR = /too many open files/i;
 const SPARE_DESCRIPTORS = 16;
 const SCAN_ROWS = 1_000;
@@ -175,7 +175,7 @@ async function readThrough(file: string): Promise<boolean> {
   }
 }
 
-/** RocksDB opens all tables at once. Throws if Linux reports that this would exhaust the member's descriptors. */
+/** RocksDB opens all tables at once. On Linux, throws if that would exhaust the descriptors. */
 async function checkDescriptors(directory: string): Promise<void> {
   const { readFile, readdir } = fs.promises;
   const limits = await readFile('/proc/self/limits', 'utf8').catch(() => '');
