@@ -281,7 +281,7 @@ describe.each([Status.RESOURCE_EXHAUSTED, Status.UNKNOWN])(
 
     test('is retried at different times, and never at once', async () => {
       endpoints.reply = () => rejection;
-      const writes = Array.from({ length: 50 }, () => caller.call(KvService.put, WRITE));
+      const reads = Array.from({ length: 50 }, () => caller.call(KvService.range, REQUEST));
       await jest.advanceTimersByTimeAsync(20);
       expect(endpoints.calls).toHaveLength(50);
       const times = new Set<number>();
@@ -290,7 +290,7 @@ describe.each([Status.RESOURCE_EXHAUSTED, Status.UNKNOWN])(
         return { response: {} };
       };
       await jest.advanceTimersByTimeAsync(100);
-      await Promise.all(writes);
+      await Promise.all(reads);
       expect(times.size).toBeGreaterThan(1);
     });
 
@@ -298,6 +298,18 @@ describe.each([Status.RESOURCE_EXHAUSTED, Status.UNKNOWN])(
       const error = errorFromStatus(end, rejection.text);
       caller = createCaller({ logIn: () => Promise.reject(error) });
       await expect(caller.call(KvService.range, REQUEST)).rejects.toBe(error);
+    });
+
+    test('is the result of a write that would otherwise overtake a later one', async () => {
+      endpoints.reply = () => rejection;
+      const results = Promise.allSettled([1, 2].map(() => caller.call(KvService.put, WRITE)));
+      await jest.advanceTimersByTimeAsync(20);
+      endpoints.reply = () => ({ response: {} });
+      await jest.advanceTimersByTimeAsync(100);
+      expect(await results).toMatchObject([
+        { reason: { message: rejection.text, outcomeUnknown: false } },
+        { status: 'fulfilled' },
+      ]);
     });
 
     test('is the result after half of the timeout, with a known outcome', async () => {

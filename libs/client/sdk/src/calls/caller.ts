@@ -42,6 +42,8 @@ export class Caller {
   lastFailure: ClientError | null = null;
   /** The number of unary requests so far. */
   requests = 0;
+  /** The position of the latest write among them. */
+  lastWrite = -1;
   #isClosed = false;
 
   constructor(channels: Channels, settings: CallerSettings) {

@@ -59,6 +59,7 @@ export interface RequestOwner {
   readonly isClosed: boolean;
   lastFailure: ClientError | null;
   requests: number;
+  lastWrite: number;
   metadataOf(extra: Metadata): Metadata;
 }
 
@@ -153,6 +154,7 @@ export class UnaryRequest<Q, R>
     this.#isAnonymous = internalOptions.isAnonymous ?? false;
     const retry = retryOf(method);
     this.#isWrite = retry !== 'always';
+    if (this.#isWrite) caller.lastWrite = this.position;
     this.#isRepeatable = internalOptions.isRepeatable ?? !this.#isWrite;
     const needsId = retry === 'session' && !this.#isRepeatable && !this.#metadata.has(WRITE_ID);
     this.#writeIds = needsId ? caller.writeIds : null;
@@ -443,14 +445,18 @@ export class UnaryRequest<Q, R>
 
   /**
    * Waits before any further attempt, because the other endpoints are probably overloaded too. A late
-   * attempt would time out, and replace the rejection with an unknown outcome.
+   * attempt would time out, and replace the rejection with an unknown outcome. A write is not repeated after a
+   * later one, which it could overwrite.
    */
   #backOff(rejection: ClientError): void {
     const ms = backoffMs(++this.#rounds);
     const isLate = performance.now() + ms - this.startMs > this.#timeoutMs / 2;
     if (isLate || this.#rounds >= this.#maxRounds) return this.#fail(rejection);
     this.#lastError = rejection;
-    this.#startRoundIn(ms);
+    this.#after(ms, () => {
+      if (this.#isWrite && this.#caller.lastWrite > this.position) this.#fail(rejection);
+      else this.#nextRound();
+    });
   }
 
   #repeat(error: ClientError): void {
@@ -470,12 +476,12 @@ export class UnaryRequest<Q, R>
     if (this.#rounds >= this.#maxRounds) return this.#fail(error);
     const ms = backoffMs(this.#rounds);
     if (performance.now() + ms >= this.#deadline) return this.#fail(this.#timeoutError(error));
-    this.#startRoundIn(ms);
+    this.#after(ms, () => this.#nextRound());
   }
 
-  #startRoundIn(ms: number): void {
+  #after(ms: number, task: () => void): void {
     this.#failOnClientClose();
-    this.#timer = setTimeout(() => this.#nextRound(), timerMs(ms));
+    this.#timer = setTimeout(task, timerMs(ms));
   }
 
   #failOnClientClose(): void {
