@@ -32,6 +32,7 @@ interface Login {
   readonly result: Promise<LoginResult>;
   /** An auth revision from before the login, or 0. */
   readonly authRevision: number;
+  readonly isUrgent: boolean;
   /** Null while the login is in progress. */
   token: string | null;
 }
@@ -55,16 +56,20 @@ export class PasswordLogins {
   login(credentials: string, caller: LocalCaller, authRevision = 0): Promise<LoginResult> {
     const hash = hashOf(credentials);
     const known = this.#logins.get(hash);
-    if (known !== undefined && known.authRevision >= authRevision) return known.result;
+    const isUrgent = caller.isUrgent === true;
+    // The login of a renewal must not wait in a queue, where it could also be rejected.
+    const isTooSlow = isUrgent && known?.token === null && !known.isUrgent;
+    if (known !== undefined && known.authRevision >= authRevision && !isTooSlow)
+      return known.result;
     const result = this.#authenticate(credentials, caller).then((outcome) => {
       if (outcome.ok) login.token = outcome.token;
-      else this.#logins.delete(hash);
+      else if (this.#logins.get(hash) === login) this.#logins.delete(hash);
       // Only a success evicts, so that wrong passwords cannot displace valid logins.
       const [oldest = ''] = this.#logins.keys();
       if (outcome.ok && this.#logins.size > LOGINS_MAX) this.#logins.delete(oldest);
       return outcome;
     });
-    const login: Login = { result, authRevision, token: null };
+    const login: Login = { result, authRevision, isUrgent, token: null };
     this.#logins.delete(hash);
     this.#logins.set(hash, login);
     return result;
