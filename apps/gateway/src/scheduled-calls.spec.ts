@@ -83,6 +83,24 @@ describe.each(['member', 'gateway'])('at a %s', (server) => {
     expect(put()).toEqual([undefined, 1]);
   });
 
+  test('the transport is notified of a write of high priority', () => {
+    cluster.ok(QuotaService.set, { prefix: KEY, priority: QuotaPriority.HIGH });
+    links.advance(400);
+    const { path: method, request } = KvService.put;
+    const unary = handler.unary?.({
+      method,
+      metadata: EMPTY_METADATA,
+      timeoutMs: null,
+      peer: peerAt('client:1'),
+    });
+    const notifications = [encodeUtf8('b'), KEY].map((key) => {
+      const responder = { onResponse() {}, onError() {}, onHighPriority: jest.fn() };
+      unary?.handle(responder, 1, request.encode(request.create({ key })), null, null);
+      return responder.onHighPriority.mock.calls.length;
+    });
+    expect(notifications).toEqual([0, 1]);
+  });
+
   test('a login is shed with a status that clients retry', () => {
     jest.spyOn(RequestScheduler.prototype, 'sheds').mockReturnValue(true);
     const call = startCall(handler, AuthService.authenticate, { name: 'a' });

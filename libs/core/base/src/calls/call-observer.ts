@@ -168,6 +168,10 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
     this.#responder.onResponse(this, message);
   }
 
+  onHighPriority(): void {
+    this.#responder.onHighPriority?.();
+  }
+
   onError(_call: UnaryServerCall, code: StatusCode, text: string): void {
     if (this.isFinished) return;
     this.#finish(code, text, 0);

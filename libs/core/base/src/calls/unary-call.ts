@@ -61,6 +61,8 @@ export interface UnaryResponder {
   /** Takes ownership of `message`. A large response to a read may be a `StreamedMessage`. */
   onResponse(call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void;
   onError(call: UnaryServerCall, code: StatusCode, text: string): void;
+  /** Reports that the client sends writes of high priority, which backpressure must not delay. */
+  onHighPriority?(): void;
 }
 
 /** Controls the fragments of one response. */

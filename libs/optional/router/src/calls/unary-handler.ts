@@ -73,6 +73,7 @@ export class RouterUnaryHandler implements UnaryHandler {
       type === 'write' && priorities !== null
         ? writePriority(priorities, route.method, request, TXN_OPERATIONS_MAX)
         : 'normal';
+    if (priority === 'high') responder.onHighPriority?.();
     const isShed =
       type !== null &&
       context.schedulers[type].sheds(

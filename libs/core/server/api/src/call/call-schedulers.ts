@@ -55,6 +55,7 @@ export class CallSchedulers {
 
   write(call: UnaryCall, runner: RequestRunner<UnaryCall>, priority: Priority): void {
     const timeoutMs = Math.min(call.timeoutMs ?? Number.POSITIVE_INFINITY, this.#writeTimeoutMs);
+    if (priority === 'high') call.reportHighPriority();
     submit(this.#writes, call, runner, timeoutMs, priority);
   }
 

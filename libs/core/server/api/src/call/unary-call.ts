@@ -192,6 +192,10 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledRequest {
     this.#responder.onResponse(this, message);
   }
 
+  reportHighPriority(): void {
+    this.#responder.onHighPriority?.();
+  }
+
   fail(code: ApiErrorCode): void {
     const failure = failureOf(code);
     this.end(failure.code, failure.message);

@@ -83,3 +83,22 @@ test('a client with a lease is suspended only while it has a stream for renewals
   expect(limitsAfter(call(3, 'renew', requestTo('Hang')))).toEqual([1]);
   expect(limitsAfter(reset(3))).toEqual([77]);
 });
+
+test('a write of high priority ends the suspension of its connection, and prevents further ones', () => {
+  const unary: CallHandler['unary'] = () => ({
+    flush() {},
+    handle(responder, callId) {
+      responder.onHighPriority?.();
+      return { callId, requestBytes: 0, isFinished: false, cancel() {} };
+    },
+  });
+  const wire = new Wire({ concurrentStreamsMax: 77 }, undefined, unary).feed(HELLO);
+  wire.transcript();
+  wire.connection.setSuspended(true);
+  wire.feed(call(1, 'a')).connection.setSuspended(true);
+  const settings = wire
+    .flush()
+    .frames()
+    .filter(({ type }) => type === Frame.SETTINGS);
+  expect(settings.map(({ payload }) => payload.readUInt32BE(2))).toEqual([1, 77]);
+});

@@ -58,6 +58,7 @@ export interface ServerCallHost {
   onFrameSent(isUse: boolean): void;
   /** See `PacedInput`. */
   throttle(timeoutMs: number | null): void;
+  exemptFromSuspension(): void;
   /** Queues a WINDOW_UPDATE for the stream. */
   sendWindowUpdate(id: number, bytes: number): void;
   /** Releases a stream whose response is completely written. */
@@ -157,6 +158,10 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
     if (timeoutMs < 0.001) this.end(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
     else this.host.deadlines.add(this, timeoutMs);
     return this.#state === 'open';
+  }
+
+  onHighPriority(): void {
+    this.host.exemptFromSuspension();
   }
 
   onResponse(_call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {

@@ -75,6 +75,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   /** The bytes in large frames since the connection's last WINDOW_UPDATE. */
   #uploadedBytes = 0;
   #isSuspended = false;
+  #isExempt = false;
   #usesLeases = false;
   /** The last stream that was opened for renewals. */
   #renewalId = 0;
@@ -140,11 +141,16 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
    */
   setSuspended(isWanted: boolean): void {
     const canRenew = !this.#usesLeases || this.#streams.calls.get(this.#renewalId) !== undefined;
-    if ((isWanted && canRenew) === this.#isSuspended) return;
+    if ((isWanted && canRenew && !this.#isExempt) === this.#isSuspended) return;
     this.#isSuspended = !this.#isSuspended;
     const streamsMax = this.#isSuspended ? 1 : this.limits.concurrentStreamsMax;
     this.#control.settings([[Setting.MAX_CONCURRENT_STREAMS, streamsMax]]);
     this.#owner.markDirty();
+  }
+
+  exemptFromSuspension(): void {
+    this.#isExempt = true;
+    this.setSuspended(false);
   }
 
   #trackLeases(id: number, { result }: DecodedRequest): void {
