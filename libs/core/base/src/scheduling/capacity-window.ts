@@ -46,7 +46,9 @@ export class CapacityWindow {
   isLate = false;
   /** The mean of the last period in which requests completed. */
   latencyMs = 0;
-  readonly #sizeMin: number;
+  #sizeMin: number;
+  readonly #tightMin: number;
+  readonly #slackMin: number;
   readonly #targetMsMin: number;
   #targetMs: number;
   /** The mean cost that completes within one target. */
@@ -69,8 +71,10 @@ export class CapacityWindow {
   /** The late cost minus the timely cost. */
   #lateness = 0;
 
-  constructor(targetMs: number, sizeMin: number) {
-    this.#sizeMin = sizeMin;
+  /** `slackMin` replaces `sizeMin`, except in an overload that has saturated the event loop. */
+  constructor(targetMs: number, sizeMin: number, slackMin = sizeMin) {
+    this.#tightMin = sizeMin;
+    this.#sizeMin = this.#slackMin = slackMin;
     this.#targetMs = this.#targetMsMin = targetMs;
   }
 
@@ -119,8 +123,10 @@ export class CapacityWindow {
     if (periodMs < PERIOD_MS) return;
     const utilization = 1 - (idleMs - this.#idleMs) / periodMs;
     // A server that never waits has enough requests in progress.
-    if (isOverloaded && utilization > SATURATED)
+    if (isOverloaded && utilization > SATURATED) {
       this.#targetMs = Math.max(this.#targetMsMin, this.#targetMs * TARGET_DECAY);
+      this.#sizeMin = this.#tightMin;
+    } else if (!isOverloaded) this.#sizeMin = this.#slackMin;
     [this.#periodStartMs, this.#idleMs] = [nowMs, idleMs];
     this.isLate = this.#lateness > 0;
     if (this.#cost > 0) this.#updateLatency(this.#sumMs / this.#cost, nowMs);

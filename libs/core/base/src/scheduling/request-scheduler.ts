@@ -39,7 +39,7 @@ import { TimeBudget } from './time-budget.js';
 const PERIOD_MS = 200;
 const PEAK_MS = 30_000;
 /** `isSlow` holds for `SLOW_HOLD_MS` after the mean latency has exceeded this. */
-const SLOW_MS = 100;
+const SLOW_MS = 200;
 const SLOW_HOLD_MS = 5_000;
 /** Until this cost was served, the capacity is unknown, and so is a client's share. */
 const SERVED_MIN = 64;
@@ -79,7 +79,7 @@ export interface RequestSchedulerOptions {
   readonly type: RequestType;
   /** See `CapacityWindow`. */
   readonly targetMs: number;
-  readonly windowMin?: number;
+  readonly slackWindowMin?: number;
   readonly queuedBytesMax: number;
 }
 
@@ -145,7 +145,8 @@ export class RequestScheduler {
     this.#queuedBytesMax = options.queuedBytesMax;
     this.#capacity = new CapacityWindow(
       options.targetMs,
-      options.windowMin ?? CAPACITY_MIN[options.type],
+      CAPACITY_MIN[options.type],
+      options.slackWindowMin,
     );
     this.#report = new SchedulerReport(ports.probe, options.type);
   }

@@ -12,7 +12,6 @@ import {
   type SharedRead,
   SharedReads,
   type SharingReader,
-  type StatusCode,
   StreamedMessage,
   toByteString,
 } from '@conclave/base';
@@ -34,13 +33,11 @@ export interface SharingList extends SharingReader<SharingList> {
   readonly request: Uint8Array;
   readonly startMs: number;
   readonly timeoutMs: number | null;
-  readonly isFinished: boolean;
+  readonly routed: Pick<RoutedUnaryCall, 'isFinished' | 'succeed' | 'finish'>;
   /** Makes a call of its own. */
   forward(nowMs: number): void;
   /** Starts the timer for the client's deadline, which may precede that of the shared call. */
   enforceDeadline(): void;
-  succeed(response: Uint8Array | ChunkedMessage): void;
-  finish(code: StatusCode, text: string): void;
 }
 
 interface Delivery {
@@ -97,7 +94,7 @@ export class ListSharing {
       {
         onResponse: (_call, message) => this.#distribute(this.#reads.finish(read), message),
         onError: (_call, code, text) => {
-          for (const list of this.#reads.finish(read)) list.finish(code, text);
+          for (const list of this.#reads.finish(read)) list.routed.finish(code, text);
         },
       },
       0,
@@ -111,7 +108,7 @@ export class ListSharing {
   #distribute(lists: SharingList[], message: Uint8Array | ChunkedMessage): void {
     // A response that does not fit into the budget is relayed at the speed of a single client.
     if (message instanceof StreamedMessage && message.missing > 0) {
-      lists.shift()?.succeed(message);
+      lists.shift()?.routed.succeed(message);
       for (const list of lists) list.forward(this.#context.now());
       return;
     }
@@ -135,10 +132,10 @@ export class ListSharing {
       const { response, lists } = this.#deliveries.peek() as Delivery;
       const list = lists.pop();
       if (list === undefined) this.#deliveries.shift()?.response.seal();
-      else if (!list.isFinished) {
+      else if (!list.routed.isFinished) {
         const message = response.view();
         left -= DELIVERY_COST_BYTES + message.length;
-        list.succeed(message);
+        list.routed.succeed(message);
       }
     }
   }

@@ -13,6 +13,7 @@ import {
   type Ticket,
   URGENT,
   type UnaryResponder,
+  type UnaryServerCall,
 } from '@conclave/base';
 import { EtcdError, overloadStatus } from '@conclave/wire';
 import type { RouterContext } from '../context.js';
@@ -37,7 +38,7 @@ export function createSchedulers(
       {
         type,
         targetMs: TARGET_MS,
-        ...(type === 'list' && { windowMin: LIST_WINDOW_MIN }),
+        ...(type === 'list' && { slackWindowMin: LIST_WINDOW_MIN }),
         queuedBytesMax,
       },
       { probe, scheduler, clock, isAvailable },
@@ -59,12 +60,16 @@ export function queueTimeoutMs(
   );
 }
 
-export class ScheduledCall extends RoutedUnaryCall implements ScheduledRequest, SharingList {
+/** It wraps its `RoutedUnaryCall`, because a subclass would slow every access to that class's private fields. */
+export class ScheduledCall
+  implements ScheduledRequest, SharingList, UnaryServerCall, UnaryResponder
+{
   static readonly #runner: RequestRunner<ScheduledCall> = {
     start: (call, nowMs) =>
       call.#sharing === null ? call.forward(nowMs) : call.#sharing.start(call, nowMs),
-    reject: (call) => call.finish(overloadStatus(call.route.method), EtcdError.TOO_MANY_REQUESTS),
-    expire: (call) => call.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT),
+    reject: (call) =>
+      call.routed.finish(overloadStatus(call.route.method), EtcdError.TOO_MANY_REQUESTS),
+    expire: (call) => call.routed.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT),
   };
 
   readonly clientAddress: string;
@@ -74,11 +79,13 @@ export class ScheduledCall extends RoutedUnaryCall implements ScheduledRequest, 
   timeoutMs: number | null = null;
   readonly route: CallRoute;
   readonly request: Uint8Array;
+  readonly routed: RoutedUnaryCall;
   /** Null unless it is a list. */
   readonly #sharing: ListSharing | null;
   readonly #scheduler: RequestScheduler;
   readonly #type: RequestType;
-  #isStreaming = false;
+  readonly #context: RouterContext;
+  readonly #responder: UnaryResponder;
 
   constructor(
     context: RouterContext,
@@ -89,7 +96,9 @@ export class ScheduledCall extends RoutedUnaryCall implements ScheduledRequest, 
     type: RequestType,
     sharing: ListSharing | null = null,
   ) {
-    super(context, route, responder, callId, request.length);
+    this.routed = new RoutedUnaryCall(context, route, this, callId, request.length);
+    this.#context = context;
+    this.#responder = responder;
     this.clientAddress = route.address;
     this.route = route;
     this.request = request;
@@ -97,57 +106,60 @@ export class ScheduledCall extends RoutedUnaryCall implements ScheduledRequest, 
     this.#sharing = type === 'list' ? sharing : null;
     this.#scheduler = context.schedulers[type];
     // A member needs the address to queue fairly, but it is a large part of a get. Writes always have it.
-    this.sendsAddress = type === 'get' ? this.#scheduler.isSlow : type !== 'write';
+    this.routed.sendsAddress = type === 'get' ? this.#scheduler.isSlow : type !== 'write';
+  }
+
+  get callId(): number {
+    return this.routed.callId;
+  }
+
+  get requestBytes(): number {
+    return this.request.length;
+  }
+
+  get isFinished(): boolean {
+    return this.routed.isFinished;
   }
 
   /** `waitedMs` is the part of the client's timeout that has already elapsed. */
   submit(timeoutMs: number | null, waitedMs: number, priority?: Priority): void {
-    if (this.route.metadata.has(URGENT)) return this.start(this.request, timeoutMs, waitedMs);
-    const nowMs = this.context.now();
+    if (this.route.metadata.has(URGENT))
+      return this.routed.start(this.request, timeoutMs, waitedMs);
+    const nowMs = this.#context.now();
     this.startMs = nowMs - waitedMs;
     this.timeoutMs = timeoutMs;
-    const limitMs = queueTimeoutMs(this.context.options, this.#type, timeoutMs);
+    const limitMs = queueTimeoutMs(this.#context.options, this.#type, timeoutMs);
     this.#scheduler.submit(this, ScheduledCall.#runner, limitMs, nowMs, priority);
   }
 
   forward(nowMs: number): void {
     const waitedMs = this.timeoutMs === null && this.#type === 'write' ? 0 : nowMs - this.startMs;
-    if (!this.isFinished) this.start(this.request, this.timeoutMs, waitedMs);
+    if (!this.isFinished) this.routed.start(this.request, this.timeoutMs, waitedMs);
   }
 
   enforceDeadline(): void {
-    if (this.timeoutMs !== null) this.context.timers.set(this, this.startMs + this.timeoutMs);
+    if (this.timeoutMs !== null)
+      this.#context.timers.set(this.routed, this.startMs + this.timeoutMs);
   }
 
-  override succeed(response: Uint8Array | ChunkedMessage): void {
-    if (response instanceof StreamedMessage) this.#startStreaming(response);
-    super.succeed(response);
-  }
-
-  override relayStarted(message: StreamedMessage): void {
-    this.#startStreaming(message);
-    super.relayStarted(message);
-  }
-
-  #startStreaming(message: StreamedMessage): void {
-    this.#isStreaming = true;
+  onResponse(_call: UnaryServerCall, response: Uint8Array | ChunkedMessage): void {
     this.#sharing?.leave(this);
-    this.#scheduler.streaming(this, message);
+    if (response instanceof StreamedMessage) this.#scheduler.streaming(this, response);
+    else this.#scheduler.finished(this, true, response.length, this.#context.now());
+    this.#responder.onResponse(this, response);
   }
 
-  override cancel(): void {
+  onError(_call: UnaryServerCall, code: StatusCode, text: string): void {
     this.#sharing?.leave(this);
-    this.#scheduler.abandoned(this, this.context.now());
-    super.cancel();
+    if (UNSERVED.has(code)) this.#scheduler.abandoned(this, this.#context.now());
+    else this.#scheduler.finished(this, false, 0, this.#context.now());
+    this.#responder.onError(this, code, text);
   }
 
-  protected override end(code: StatusCode, text: string): void {
-    const nowMs = this.context.now();
+  cancel(): void {
     this.#sharing?.leave(this);
-    if (UNSERVED.has(code)) this.#scheduler.abandoned(this, nowMs);
-    else if (!this.#isStreaming)
-      this.#scheduler.finished(this, code === Status.OK, this.responseBytes, nowMs);
-    super.end(code, text);
+    this.#scheduler.abandoned(this, this.#context.now());
+    this.routed.cancel();
   }
 }
 

@@ -45,11 +45,6 @@ export class RoutedUnaryCall extends RetryingCall implements UnaryServerCall, Re
     this.requestBytes = requestBytes;
   }
 
-  /** The size of a response that is not streamed. */
-  protected get responseBytes(): number {
-    return this.#response?.length ?? 0;
-  }
-
   streamStarted(
     attempt: Attempt,
     length: number,

@@ -100,7 +100,7 @@ export class RouterUnaryHandler implements UnaryHandler {
         ? new RoutedUnaryCall(context, route, responder, callId, request.length)
         : new ScheduledCall(context, route, responder, callId, request, type, this.#lists);
     if (this.#type !== 'get' && route.metadata.has(SessionMetadata.SESSION))
-      call.clientSequence = writeSequence;
+      (call instanceof ScheduledCall ? call.routed : call).clientSequence = writeSequence;
     if (call instanceof ScheduledCall) call.submit(timeoutMs, 0, priority);
     else call.start(request, timeoutMs);
     return call;
