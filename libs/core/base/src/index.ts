@@ -218,6 +218,7 @@ export { FEED_STOP_REASONS, type FeedStopReason } from './metrics/feed-metrics.j
 export { PollLoop, type Pollable } from './poll-loop.js';
 export type { Priority, RequestRunner, ScheduledRequest, Ticket } from './scheduling/flow.js';
 export { RequestScheduler } from './scheduling/request-scheduler.js';
+export { OverloadReport } from './scheduling/overload-report.js';
 export { TimeBudget } from './scheduling/time-budget.js';
 export {
   type Damage,

@@ -219,15 +219,9 @@ export class FlowTable {
     return host.demand > share && demand > share / host.flows;
   }
 
-  /** Returns the host with the largest demand and backlog, and its part of the total. */
-  busiestHost(): { readonly name: string; readonly share: number } | null {
-    let [name, largest, total] = ['', 0, 0];
-    for (const host of this.#hosts.values()) {
-      const cost = host.demand + host.queuedCost;
-      total += cost;
-      if (cost > largest) [name, largest] = [host.name, cost];
-    }
-    return total === 0 ? null : { name, share: largest / total };
+  /** Yields the name of each host with its demand and backlog. */
+  *hostLoads(): Generator<readonly [name: string, cost: number]> {
+    for (const host of this.#hosts.values()) yield [host.name, host.demand + host.queuedCost];
   }
 
   hasLightClient(nowMs: number): boolean {

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { setImmediate as nextIteration } from 'node:timers/promises';
-import { ACCEPTS_PER_ITERATION } from './listening-socket.js';
+import { ACCEPTS_PER_ITERATION } from './accept-backlog.js';
 import { ConnectionQueue } from './connection-queue.js';
 
 /** Ten clients each send their number, and then a dot. Returns the input of the started handshakes. */

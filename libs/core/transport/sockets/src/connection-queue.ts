@@ -7,7 +7,7 @@
  * connection has priority.
  */
 import type { Duplex } from 'node:stream';
-import { ACCEPTS_PER_ITERATION } from './listening-socket.js';
+import { ACCEPTS_PER_ITERATION } from './accept-backlog.js';
 
 /** A handshake takes 1 to 5 ms if both sides use RSA keys. */
 const STARTS_PER_ITERATION = 4;

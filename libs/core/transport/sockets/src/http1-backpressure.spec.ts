@@ -3,6 +3,8 @@ import { PassThrough } from 'node:stream';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { Http1Backpressure } from './http1-backpressure.js';
 
+const PUT = { method: 'PUT', url: '/api/keys/a' };
+
 test.each([
   [10, 'PUT /api/keys/a', false],
   [100, 'PUT /api/keys/a', true],
@@ -15,16 +17,35 @@ test.each([
     let nowMs = 0;
     const start = jest.fn();
     const backpressure = new Http1Backpressure(start, () => nowMs);
-    backpressure.requestReceived();
+    backpressure.schedule(PUT, () => {});
     nowMs += iterationMs;
-    backpressure.requestReceived();
+    backpressure.schedule(PUT, () => {});
     const socket = new PassThrough();
     socket.write(line);
     expect(backpressure.defers(socket as unknown as Socket)).toBe(waits);
     await nextIteration();
     expect([start.mock.calls.length, String(socket.read())]).toEqual([Number(waits), line]);
+    await nextIteration();
     nowMs += 1_000;
-    backpressure.requestReceived();
+    backpressure.schedule(PUT, () => {});
     expect(backpressure.isBusy).toBe(false);
   },
 );
+
+test('requests beyond the time of an iteration start later and in order, but a renewal starts at once', async () => {
+  let [nowMs, started] = [0, ''];
+  const backpressure = new Http1Backpressure(jest.fn(), () => nowMs);
+  const send = (name: string, request = PUT): void =>
+    backpressure.schedule(request, () => {
+      started += name;
+      nowMs += 30;
+    });
+  for (const name of 'abcde') send(name);
+  send('R', { method: 'POST', url: '/api/renew/a' });
+  expect(started).toBe('abR');
+  await nextIteration();
+  send('f');
+  expect(started).toBe('abRcd');
+  await nextIteration();
+  expect(started).toBe('abRcdef');
+});

@@ -1,10 +1,11 @@
 /**
- * Limits the number of HTTP/1.1 connections that keep a server busy.
+ * Limits the HTTP/1.1 requests that one event-loop iteration starts.
  *
  * A client opens a connection for each waiting request, and Node.js parses all ready connections in one
- * event-loop iteration. If iterations become long, a rejection therefore closes its connection, and new
- * connections wait in a queue. Open connections, such as those of renewals, then keep working.
+ * iteration. A renewal takes several iterations, so other requests wait for a later one if this one is long.
+ * A rejection then closes its connection, and new connections wait in a queue.
  */
+import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { ConnectionQueue } from './connection-queue.js';
 
@@ -21,19 +22,36 @@ export class Http1Backpressure {
   readonly #queue: ConnectionQueue<Socket>;
   #iterationStartMs: number | null = null;
   #busyUntilMs = 0;
+  /** At most one request of each connection. */
+  #waiting = 0;
 
   constructor(start: (socket: Socket) => void, nowMs = (): number => performance.now()) {
     this.#nowMs = nowMs;
     this.#queue = new ConnectionQueue({ nowMs, start, left() {} });
   }
 
-  requestReceived(): void {
+  /** Calls `start` now or in a later iteration. Requests that are not urgent keep their order. */
+  schedule({ method, url }: Pick<IncomingMessage, 'method' | 'url'>, start: () => void): void {
+    if ((this.#waiting === 0 && this.#hasTime()) || URGENT.test(`${method} ${url}`)) return start();
+    // Node.js runs the promises of one callback before the next, so their time counts too.
+    const attempt = (): void => {
+      if (!this.#hasTime()) return void setImmediate(attempt);
+      this.#waiting--;
+      start();
+    };
+    this.#waiting++;
+    setImmediate(attempt);
+  }
+
+  #hasTime(): boolean {
     const nowMs = this.#nowMs();
     if (this.#iterationStartMs === null) {
       this.#iterationStartMs = nowMs;
       setImmediate(() => (this.#iterationStartMs = null));
-    } else if (nowMs - this.#iterationStartMs > LONG_ITERATION_MS)
-      this.#busyUntilMs = nowMs + BUSY_MS;
+    }
+    if (nowMs - this.#iterationStartMs <= LONG_ITERATION_MS) return true;
+    this.#busyUntilMs = nowMs + BUSY_MS;
+    return false;
   }
 
   get isBusy(): boolean {

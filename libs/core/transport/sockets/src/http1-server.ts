@@ -161,7 +161,6 @@ export class Http1Server {
       socket.destroy();
       return;
     }
-    this.#backpressure.requestReceived();
     request.on('error', () => undefined);
     response.on('error', () => undefined);
     response.once('close', () => this.#onResponseClosed(socket));
@@ -171,8 +170,13 @@ export class Http1Server {
 
   #handle(socket: Duplex, { request, response }: Exchange): void {
     this.#setTimeout(socket, 0);
-    if (this.#isShuttingDown) response.setHeader('connection', 'close');
-    this.#handler(request, response);
+    const start = (): void => {
+      if (request.destroyed) return void socket.destroy();
+      if (this.#isShuttingDown) response.setHeader('connection', 'close');
+      this.#handler(request, response);
+    };
+    if (socket instanceof Socket) this.#backpressure.schedule(request, start);
+    else start();
   }
 
   #onResponseClosed(socket: Duplex): void {

@@ -6,7 +6,9 @@
  */
 import { once } from 'node:events';
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
-import { AcceptBacklog, BACKLOG_MAX } from './accept-backlog.js';
+import type { Probe } from '@conclave/base';
+import { ACCEPTS_PER_ITERATION, BACKLOG_MAX } from './accept-backlog.js';
+import { ConnectionFloods } from './connection-floods.js';
 
 /** System calls that Node.js does not expose. */
 export interface SocketCalls {
@@ -16,66 +18,34 @@ export interface SocketCalls {
   enableKeepalive(fd: number): boolean;
 }
 
-export interface ListeningEvents {
-  accepted(socket: Socket): void;
-  /** For example EMFILE. The connection is lost, but the port stays open. */
-  acceptFailed(error: Error): void;
-}
-
 export interface ListeningSocket {
   /** 0 for a Unix socket. */
   readonly port: number;
   close(): void;
 }
 
-export const ACCEPTS_PER_ITERATION = 16;
 /**
  * The idle time before keepalive probes, without `SocketCalls`. Node.js gives up after 10 probes, one
  * second apart, so they start late. etcd drops a client that has vanished after 165 s.
  */
 const KEEPALIVE_IDLE_MS = 155_000;
 
-/** The interval at which a short queue grows again if no connections arrive. */
-const IDLE_CHECK_MS = 500;
-
-/** Returns a function that records a new connection, and returns false if it must be closed. */
-function limitBacklog(
-  server: Server & { _handle?: { listen(backlog: number): void } | null },
-): (socket: Socket) => boolean {
-  const backlog = new AcceptBacklog((size) => server._handle?.listen(size));
-  let batch = 0;
-  let timer: NodeJS.Timeout | undefined;
-  const endBatch = (): void => {
-    backlog.batchEnded(batch, batch >= ACCEPTS_PER_ITERATION, performance.now());
-    batch = 0;
-    clearTimeout(timer);
-    if (backlog.isShort) timer = setTimeout(endBatch, IDLE_CHECK_MS).unref();
-  };
-  function onClose(this: Socket): void {
-    if (this.bytesRead > 0 && this.bytesWritten === 0) backlog.unanswered++;
-  }
-  return (socket) => {
-    if (batch++ === 0) setImmediate(endBatch);
-    socket.on('close', onClose);
-    return !backlog.isDiscarding;
-  };
-}
-
 /** Resolves once connections are accepted. */
 export async function openListeningSocket(
   at: ListenOptions,
   calls: SocketCalls | null,
-  events: ListeningEvents,
+  probe: Probe,
+  accepted: (socket: Socket) => void,
 ): Promise<ListeningSocket> {
   let hasKeepalive = false;
   const create = (): Server =>
     createServer({ noDelay: true }, (socket) => {
-      if (!admit(socket)) return void socket.destroy();
+      if (!floods.admit(socket)) return void socket.destroy();
       if (!hasKeepalive) socket.setKeepAlive(true, KEEPALIVE_IDLE_MS);
-      events.accepted(socket);
+      accepted(socket);
     });
   const first = create();
-  const admit = limitBacklog(first);
+  const floods = new ConnectionFloods(first, probe);
   await once(first.listen({ ...at, backlog: BACKLOG_MAX }), 'listening');
   const servers = [first];
   const address = first.address();
@@ -89,6 +59,9 @@ export async function openListeningSocket(
       servers.push(create().listen({ fd: copy }, BACKLOG_MAX));
     }
   }
-  for (const server of servers) server.on('error', events.acceptFailed);
+  // For example EMFILE. The connection is lost, but the port stays open.
+  const onError = ({ message: error }: Error): void =>
+    probe.log('warn', 'failed to accept a connection', { error });
+  for (const server of servers) server.on('error', onError);
   return { port, close: () => servers.forEach((server) => server.close()) };
 }

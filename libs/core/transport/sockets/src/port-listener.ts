@@ -199,11 +199,12 @@ export class PortListener {
 
   async #open(at: ListenOptions, modes: Binding['modes'] = new Set()): Promise<Binding> {
     const sharing = this.#reusePort && at.path === undefined ? { reusePort: true } : {};
-    const server = await openListeningSocket({ ...at, ...sharing }, this.#socketCalls, {
-      accepted: (socket) => this.#accept(socket, modes),
-      acceptFailed: ({ message: error }) =>
-        this.#probe.log('warn', 'failed to accept a connection', { error }),
-    });
+    const server = await openListeningSocket(
+      { ...at, ...sharing },
+      this.#socketCalls,
+      this.#probe,
+      (socket) => this.#accept(socket, modes),
+    );
     return { server, modes };
   }
 

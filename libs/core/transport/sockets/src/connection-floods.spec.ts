@@ -1,0 +1,44 @@
+import { EventEmitter } from 'node:events';
+import type { Server, Socket } from 'node:net';
+import { NO_PROBE, type Probe } from '@conclave/base';
+import { BACKLOG_MAX } from './accept-backlog.js';
+import { ConnectionFloods } from './connection-floods.js';
+
+beforeEach(() => jest.useFakeTimers());
+afterEach(() => jest.useRealTimers());
+
+test('a flood is reported with its busiest client, until it has ended', () => {
+  let [backlog, overloaded] = [BACKLOG_MAX, 0];
+  const log = jest.fn();
+  const probe: Probe = {
+    ...NO_PROBE,
+    log,
+    gauge: (name, value) => name === 'conclave_overloaded' && (overloaded = value),
+  };
+  const server = { _handle: { listen: (size: number) => (backlog = size) } };
+  const floods = new ConnectionFloods(server as unknown as Server, probe);
+  for (let ms = 0; ms < 3_000; ms += 50) {
+    for (let i = Math.min(15, backlog); i >= 0; i--) {
+      const remoteAddress = i === 0 ? '10.0.0.1' : '::ffff:10.0.0.7';
+      const socket = Object.assign(new EventEmitter(), {
+        remoteAddress,
+        bytesRead: 1,
+        bytesWritten: 0,
+      });
+      floods.admit(socket as Socket);
+      socket.emit('close');
+    }
+    jest.advanceTimersByTime(50);
+  }
+  const fields = {
+    type: 'connection',
+    'busiest-client': '10.0.0.7',
+    'busiest-client-share': '75%',
+  };
+  expect(log.mock.calls).toEqual([
+    ['warn', 'server is overloaded; dropped new connections', fields],
+  ]);
+  expect([backlog, overloaded]).toEqual([3, 1]);
+  jest.advanceTimersByTime(6_000);
+  expect([backlog, overloaded, jest.getTimerCount()]).toEqual([BACKLOG_MAX, 0, 0]);
+});

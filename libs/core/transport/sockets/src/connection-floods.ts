@@ -1,0 +1,57 @@
+/** Applies `AcceptBacklog` to a listening socket, and reports a flood with its busiest client. */
+import type { Server, Socket } from 'node:net';
+import { OverloadReport, type Probe } from '@conclave/base';
+import { AcceptBacklog } from './accept-backlog.js';
+import { remoteIp } from './peer-identity.js';
+
+/** The interval of reports. A short queue also grows again at this interval if no connections arrive. */
+const POLL_MS = 500;
+
+type NativeServer = Server & { _handle?: { listen(backlog: number): void } | null };
+
+export class ConnectionFloods {
+  readonly #backlog: AcceptBacklog;
+  readonly #report: OverloadReport;
+  readonly #onClose: (this: Socket) => void;
+  /** The connections of each address since the last poll. They are a sample of those that were dropped. */
+  readonly #counts = new Map<string, number>();
+  #batch = 0;
+  #poller: NodeJS.Timeout | undefined;
+
+  constructor(server: NativeServer, probe: Probe) {
+    const backlog = (this.#backlog = new AcceptBacklog((size) => {
+      server._handle?.listen(size);
+      this.#poller ??= setInterval(() => this.#poll(), POLL_MS).unref();
+    }));
+    this.#report = new OverloadReport(probe, 'connection');
+    this.#onClose = function () {
+      if (this.bytesRead > 0 && this.bytesWritten === 0) backlog.unanswered++;
+    };
+  }
+
+  /** Records a new connection, and returns false if it must be closed. */
+  admit(socket: Socket): boolean {
+    if (this.#batch++ === 0) setImmediate(() => this.#endBatch());
+    if (this.#backlog.isDiscarding) return false;
+    socket.on('close', this.#onClose);
+    const address = this.#backlog.isDropping ? remoteIp(socket) : undefined;
+    if (address !== undefined) this.#counts.set(address, (this.#counts.get(address) ?? 0) + 1);
+    return true;
+  }
+
+  #endBatch(): void {
+    this.#backlog.batchEnded(this.#batch, performance.now());
+    this.#batch = 0;
+  }
+
+  #poll(): void {
+    const nowMs = performance.now();
+    this.#backlog.poll(nowMs);
+    const isReported = this.#report.update(nowMs, this.#counts.size > 0 ? this.#counts : null);
+    if (this.#counts.size > 0) this.#report.warn(nowMs, 'dropped new connections');
+    this.#counts.clear();
+    if (isReported || this.#backlog.isShort) return;
+    clearInterval(this.#poller);
+    this.#poller = undefined;
+  }
+}
