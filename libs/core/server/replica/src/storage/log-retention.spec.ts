@@ -72,6 +72,17 @@ test('retains nothing for a member that is disconnected or already behind the cu
   expect(retention.limit(500)).toBe(300);
 });
 
+test.each([
+  ['a follower', 300, 300],
+  ['the previous leader', 0, 100],
+])('retains entries while %s restarts, until a snapshot is cheaper', (_name, match, index) => {
+  const { state, retention } = setup();
+  Object.assign(state, { stateBytes: GIB, lastIndex: 60_000, peers: [peer(2, match, false)] });
+  expect(retention.limit(55_000)).toBe(index);
+  state.lastIndex = 70_000;
+  expect([retention.limit(65_000), state.warnings]).toEqual([65_000, 0]);
+});
+
 test('retains entries after a snapshot in flight, and all entries until its index is known', () => {
   const { state, retention } = setup();
   state.snapshot = 250;

@@ -15,6 +15,12 @@ const ENTRY_BYTES_MIN = 512;
 const URGENT_SHARE = 0.25;
 /** How long a member that is catching up from a snapshot may be unreachable, as for a restart. */
 const ABSENCE_MS_MAX = 30_000;
+/**
+ * The log that is retained for any other unreachable member, per byte of state above `SMALL_STATE_BYTES`.
+ * In a busy cluster, a restart of a few seconds would otherwise cost a snapshot that takes minutes.
+ */
+const RESTART_BUDGET_PER_STATE_BYTE = 0.25;
+const SMALL_STATE_BYTES = 64 * 1024 ** 2;
 
 export interface LogRetentionPorts {
   readonly clock: Clock;
@@ -119,6 +125,10 @@ export class LogRetention {
   #indexFor(peer: PeerProgress): Index | null {
     const catchUp = this.#catchUps.get(peer.slot);
     if (catchUp !== undefined) return Math.max(peer.match, catchUp.snapshotIndex);
+    const budget = RESTART_BUDGET_PER_STATE_BYTE * (this.#ports.stateBytes() - SMALL_STATE_BYTES);
+    // A new leader has no match index for a member that has not responded yet, such as its predecessor.
+    const index = peer.match === 0 ? this.#ports.log.cut.index : peer.match;
+    if (budget > 0 && index >= this.#cutIndexFor(budget)) return index;
     return this.#isReachable(peer) ? peer.match : null;
   }
 
