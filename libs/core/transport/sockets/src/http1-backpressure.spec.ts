@@ -10,6 +10,7 @@ test.each([
   [100, 'PUT /api/keys/a', true],
   [100, 'POST /api/renew/a', false],
   [100, 'POST /v3/lease/keepalive', false],
+  [100, 'PUT /v2/keys/leader', false],
   [100, 'GET /health', false],
 ])(
   'after an iteration of %i ms, a connection for %s waits: %s',

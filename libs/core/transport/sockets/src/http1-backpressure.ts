@@ -12,9 +12,9 @@ import { ConnectionQueue } from './connection-queue.js';
 /** The server is busy if the requests of one iteration span this time. */
 const LONG_ITERATION_MS = 40;
 const BUSY_MS = 1_000;
-/** Renewals and monitoring never wait. */
+/** Renewals and monitoring never wait. Only its body shows whether a v2 `PUT` is a renewal. */
 const URGENT =
-  /^\w+ \/(?:api\/renew|v3\w*\/(?:kv\/)?lease\/keepalive|health|livez|readyz|metrics|version)/;
+  /^PUT \/v2\/keys|^\w+ \/(?:api\/renew|v3\w*\/(?:kv\/)?lease\/keepalive|health|livez|readyz|metrics|version)/;
 const REQUEST_LINE_BYTES = 64;
 
 export class Http1Backpressure {

@@ -1,6 +1,7 @@
 /** What a connection does for `InputPacer`. */
 import { type CallHandler, Status } from '@conclave/base';
 import { ErrorCode, Frame, Setting } from '../http2/frames.js';
+import { HTTP_SERVICE } from '../messages/metadata.js';
 import { HELLO, Wire, call, frame, requestTo, setting, uint32 } from '../testing/wire.js';
 
 const ends = (wire: Wire): string[] =>
@@ -101,4 +102,20 @@ test('a write of high priority ends the suspension of its connection, and preven
     .frames()
     .filter(({ type }) => type === Frame.SETTINGS);
   expect(settings.map(({ payload }) => payload.readUInt32BE(2))).toEqual([1, 77]);
+});
+
+test('a client of the HTTP APIs is not suspended', () => {
+  const wire = new Wire().feed(HELLO);
+  wire.services.push(HTTP_SERVICE);
+  wire
+    .feed(
+      call(
+        1,
+        'a',
+        requestTo('Hang').filter(([name]) => name !== 'content-type'),
+      ),
+    )
+    .frames();
+  wire.connection.setSuspended(true);
+  expect(wire.flush().frames()).toEqual([]);
 });

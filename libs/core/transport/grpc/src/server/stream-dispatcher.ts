@@ -11,7 +11,7 @@ import type { FloodCounters, PingPolicy } from './floods.js';
 import { ErrorCode, Setting, WINDOW_DEFAULT, WINDOW_MAX } from '../http2/frames.js';
 import { ResponseEncoder } from '../hpack/hpack-encoder.js';
 import type { GrpcLimits } from '../limits.js';
-import { EMPTY_HEADERS, PLAIN_ENCODING } from '../messages/metadata.js';
+import { EMPTY_HEADERS, HTTP_SERVICE, PLAIN_ENCODING } from '../messages/metadata.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 import type { DecodedRequest, RequestHeaderOutcome } from './request-header-reader.js';
 import type { PacedInput } from './input-pacer.js';
@@ -155,6 +155,8 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
 
   #trackLeases(id: number, { result }: DecodedRequest): void {
     const { renewal } = this.limits;
+    // Every HTTP renewal needs a new stream.
+    if (result.ok && result.service === HTTP_SERVICE) this.exemptFromSuspension();
     if (!result.ok || result.service !== renewal?.service) return;
     this.#usesLeases = true;
     if (result.headers.method === renewal.path) this.#renewalId = id;

@@ -176,6 +176,7 @@ export class Wire implements ConnectionHost {
   /** The clock of the deadline wheel. Call `deadlines.expire` after advancing it. */
   nowMs = 0;
   readonly deadlines = new DeadlineWheel(() => this.nowMs);
+  readonly services = ['test.Echo'];
   readonly scratch: Buffer;
   readonly socket = new WireSocket();
   readonly connection: Http2ServerConnection;
@@ -214,7 +215,7 @@ export class Wire implements ConnectionHost {
     this.#out = buffers.out;
     this.#decoder = new HpackDecoder(this.limits, this.scratch);
     const handlerOf = (service: string): CallHandler | null =>
-      service === 'test.Echo' ? this.#handler : null;
+      this.services.includes(service) ? this.#handler : null;
     const headerReader = new RequestHeaderReader(
       this.limits,
       peerAt('peer'),
