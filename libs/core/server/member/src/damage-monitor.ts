@@ -84,7 +84,7 @@ export class DamageMonitor {
     const { probe } = this.#ports;
     this.#check = null;
     if (verdict.type === 'unknown')
-      return probe.log('info', 'could not verify the data directory', { error: verdict.message });
+      return probe.log('warn', 'could not verify the data directory', { error: verdict.message });
     this.#damage = verdict.type === 'damaged' ? verdict : null;
     if (this.#damage === null) return;
     probe.log('error', 'found damage in the data directory', {

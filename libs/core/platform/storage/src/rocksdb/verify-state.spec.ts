@@ -103,6 +103,23 @@ test.each(['.sst', '.blob'])(
   },
 );
 
+test('an unreadable file is reported, and hides no damage in another', async () => {
+  const reader = new UncachedReader();
+  const read = reader.read.bind(reader);
+  const verify = (damagedBytes: number) => {
+    reader.read = async (file, at, length) => {
+      if (file.endsWith('.sst')) throw Object.assign(new Error(), { code: 'EIO', syscall: 'read' });
+      return (await read(file, at, length)).fill(0xa5, 0, damagedBytes);
+    };
+    return verifyState(directory, allRows(undefined, 0, reader));
+  };
+  expect(await verify(0)).toEqual({
+    type: 'unknown',
+    message: expect.stringContaining('check the disk'),
+  });
+  expect(await verify(8)).toMatchObject({ type: 'damaged' });
+});
+
 test('a lack of descriptors is not damage, and no check starts near the limit', async () => {
   const error = Object.assign(new Error(`${find('.sst')}: Too many open files`), { code: 'EIO' });
   const check = jest.fn(() => Promise.reject(error));

@@ -57,14 +57,24 @@ export function allRows(
       hasValidChecksums(path.join(directory, name), pause, reader).catch(
         (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? null : Promise.reject(error)),
       );
+    // A network file system also fails with EIO, so it is no proof of damage. It must not hide any either.
+    const unreadable: string[] = [];
     for (const name of await listDataFiles(database)) {
-      if ((await isValid(name, uncached)) !== false) continue;
+      const result = await isValid(name, uncached).catch((error: NodeJS.ErrnoException) => {
+        if (error.code !== 'EIO') throw error;
+        unreadable.push(name);
+      });
+      if (result !== false) continue;
       if (uncached === undefined || !(await isValid(name))) return scanRows(database, signal);
       throw storageError(
         'corrupt',
         `state ${directory} is corrupt: ${name} is intact only in the page cache`,
       );
     }
+    if (unreadable.length === 0) return;
+    throw new Error(
+      `cannot read ${unreadable[0]} in ${directory}: input/output error; check the disk, and replace this member if the error persists`,
+    );
   };
 }
 
