@@ -111,6 +111,13 @@ test('resets a request with an empty path, which is malformed, and serves the ne
   expect((await overHttp2({ path: '/health' })).status).toBe(200);
 });
 
+test('sends 100 (Continue) to a client that waits for it', async () => {
+  const sent = { path: '/v3/kv/range', method: 'POST', body: '{"key":"YQ=="}' };
+  const stream = session.request({ ':path': sent.path, ':method': 'POST', expect: '100-continue' });
+  stream.on('continue', () => stream.end(sent.body));
+  expect((await stream.toArray()).join('')).toBe((await overHttp1(sent)).body);
+});
+
 test('keeps serving after requests whose headers contradict their body', async () => {
   const path = '/v3/kv/range';
   for (const headers of [{ 'content-length': '3' }, { expect: '100-continue' }, { trailer: 'x' }]) {

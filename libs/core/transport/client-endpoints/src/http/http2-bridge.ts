@@ -93,6 +93,7 @@ class BridgedRequest implements ServerCallEvents {
       headers: toHttp1Headers(metadata),
       setHost: false,
     });
+    this.#request.on('continue', () => call.sendContinue());
     this.#request.on('response', (response) => this.#onResponse(response));
     this.#request.on('drain', () => call.resumeInput());
     // The server may respond and close the connection before it has read the whole body.

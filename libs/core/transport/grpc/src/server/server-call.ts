@@ -44,6 +44,8 @@ function framingStatus(failure: FramingFailure): readonly [StatusCode, string] {
  * error or before `respond`, the stream is reset.
  */
 export interface HttpCall extends ServerCall {
+  /** Sends the interim response 100 (Continue). It has no effect after `respond`. */
+  sendContinue(): void;
   /** Sets the response headers. Must precede the first `send`. Names must be lowercase. */
   respond(status: number, fields: readonly (readonly [name: string, value: string])[]): void;
 }
@@ -89,6 +91,12 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
   }
 
   // Called by the handler.
+
+  sendContinue(): void {
+    if (!this.isOpen || this.httpStatus !== null) return;
+    this.isContinueDue = true;
+    this.host.scheduleWrite(this);
+  }
 
   respond(status: number, fields: readonly (readonly [name: string, value: string])[]): void {
     if (!this.isOpen) return;

@@ -94,6 +94,8 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
   protected httpStatus: number | null = null;
   /** The headers of a response that is not gRPC. */
   protected httpFields = NO_FIELDS;
+  /** The interim response 100 (Continue) remains to be written. */
+  protected isContinueDue = false;
   /** Empty if the request is not gRPC. */
   readonly #contentType: string;
   #state: 'open' | 'ending' | 'closed' = 'open';
@@ -259,6 +261,11 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
       if (this.#writeResponse(out, response)) return WriteResult.All;
       this.output.push(response);
     }
+    if (this.isContinueDue) {
+      this.isContinueDue = false;
+      this.#writeHttpHeaders(out, 100, NO_FIELDS);
+      if (this.httpStatus === null && this.isOpen) return WriteResult.All;
+    }
     if (this.#contentType === '' && (this.httpStatus === null || this.#code !== Status.OK)) {
       return this.#resetHttp(out);
     }
@@ -356,13 +363,13 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
     return WriteResult.All;
   }
 
-  #writeHttpHeaders(out: OutBuffer, status: number): void {
+  #writeHttpHeaders(out: OutBuffer, status: number, fields = this.httpFields): void {
     const { encoder } = this.host;
     let bytes = encoder.blockBytesMax('', '');
-    for (const [name, value] of this.httpFields) bytes += FIELD_BYTES + name.length + value.length;
+    for (const [name, value] of fields) bytes += FIELD_BYTES + name.length + value.length;
     out.reserve(FRAME_HEADER_BYTES + bytes);
     const lo = out.at + FRAME_HEADER_BYTES;
-    const hi = encoder.writeHttpHeaders(out.bytes, lo, status, this.httpFields);
+    const hi = encoder.writeHttpHeaders(out.bytes, lo, status, fields);
     this.#finishHeaders(out, hi - lo, Flag.END_HEADERS);
   }
 
