@@ -47,7 +47,8 @@ export interface ClientOptions {
   readonly tls?: TlsOptions | null | undefined;
   /**
    * The user to authenticate as. A function is called before each login, so it can return a new
-   * password.
+   * password. If that comes late, requests fail with code `unauthenticated`, but locks and campaigns
+   * continue to wait.
    */
   readonly user?: User | (() => User | Promise<User>) | null | undefined;
   /** An existing authentication token, such as a JWT. Used only if `user` is not set. */
@@ -368,6 +369,7 @@ function createCaller(options: ClientOptions, space: KeySpace): Caller {
         : () => toMetadata(typeof metadata === 'function' ? metadata() : metadata, space),
     logger: options.logger ?? undefined,
     logIn: createLogin(user, token),
+    canPasswordChange: typeof user === 'function',
   };
   const channels = createChannels(options);
   warnAboutUnknownOptions(space.logger, 'new Client()', options, CLIENT_OPTIONS);

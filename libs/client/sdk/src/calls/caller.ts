@@ -23,6 +23,8 @@ export interface CallerSettings {
   readonly logger?: Logger | undefined;
   /** Obtains a token. Null for an anonymous client. */
   readonly logIn: ((caller: Caller) => Promise<string>) | null;
+  /** The application supplies the password for each login. */
+  readonly canPasswordChange?: boolean;
 }
 
 const NO_OPTIONS: RequestOptions & InternalRequestOptions = Object.freeze({});

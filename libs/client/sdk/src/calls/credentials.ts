@@ -30,6 +30,8 @@ export function isTokenRejected(status: StatusCode | null, message: string): boo
 }
 
 export class Credentials {
+  /** A login has succeeded at some time. */
+  wasAccepted = false;
   readonly #logIn: (() => Promise<string>) | null;
   #pending: Promise<Metadata> | null = null;
   /** Null until the client has logged in. */
@@ -66,6 +68,7 @@ export class Credentials {
 
   async #renew(): Promise<Metadata> {
     const token = await this.#token();
+    this.wasAccepted = true;
     this.#current = token === null ? new Map() : new Map([['token', token]]);
     return this.#current;
   }

@@ -13,5 +13,5 @@ export interface RecipeClient {
   /** @internal */
   readonly space: KeySpace;
   /** @internal */
-  readonly caller: Pick<Caller, 'settings' | 'lastFailure' | 'state' | 'ownWrites'>;
+  readonly caller: Pick<Caller, 'settings' | 'credentials' | 'lastFailure' | 'state' | 'ownWrites'>;
 }

@@ -71,7 +71,13 @@ export async function retryTransient<T>(
   };
 
   const mayRetry = (error: unknown): boolean => {
-    if (signal.aborted || !isTransient(error, RECIPE_FAILURES)) return false;
+    const isLate = isPasswordLate(client, error);
+    if (signal.aborted || !(isLate || isTransient(error, RECIPE_FAILURES))) return false;
+    if (isLate && lastError?.code !== 'unauthenticated')
+      caller.state.log(
+        'warn',
+        `cannot ${action}: the password was rejected; waiting for a new one`,
+      );
     blockedBy = null;
     lastError = error as ClientError;
     return true;
@@ -82,6 +88,12 @@ export async function retryTransient<T>(
   } finally {
     limit.end();
   }
+}
+
+/** A password that has never been accepted is a mistake, and a fixed one cannot be corrected. */
+function isPasswordLate({ caller }: RecipeClient, error: unknown): boolean {
+  const canRecover = caller.settings.canPasswordChange === true && caller.credentials.wasAccepted;
+  return canRecover && isTransient(error, ['unauthenticated']);
 }
 
 /**

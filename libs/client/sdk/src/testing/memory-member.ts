@@ -1,6 +1,6 @@
 /** A single-member cluster in memory, which clients call without a socket. */
 import { peerAt, Random, type Scheduler, PollLoop } from '@conclave/base';
-import { type Member, memberOptions, SETTINGS_DEFAULT } from '@conclave/member';
+import { type Member, type MemberPorts, memberOptions, SETTINGS_DEFAULT } from '@conclave/member';
 import { openSoleMember } from '@conclave/testkit';
 import { HandlerChannel } from './handler-channel.js';
 
@@ -28,9 +28,12 @@ export class MemoryMember {
   }
 
   /** Resolves when the member is ready. Watch responses above `fragmentBytesMax` are fragmented. */
-  static async start(fragmentBytesMax = OPTIONS.watch.fragmentBytesMax): Promise<MemoryMember> {
+  static async start(
+    fragmentBytesMax = OPTIONS.watch.fragmentBytesMax,
+    extra: Partial<MemberPorts> = {},
+  ): Promise<MemoryMember> {
     const options = { ...OPTIONS, watch: { ...OPTIONS.watch, fragmentBytesMax } };
-    const ports = { clock: CLOCK, scheduler: SCHEDULER, random: new Random(1), fatal };
+    const ports = { clock: CLOCK, scheduler: SCHEDULER, random: new Random(1), fatal, ...extra };
     const started = new MemoryMember(
       await new Promise((resolve) => openSoleMember(options, ports, resolve)),
     );

@@ -1,6 +1,5 @@
 /** Instant password hashing, deterministic random bytes and a settable clock. */
-import type { PasswordError, Passwords } from '@conclave/base';
-import type { TaskQueue } from '@conclave/testkit';
+import type { PasswordError, Passwords, Scheduler } from '@conclave/base';
 import type { AuthPorts } from '../options.js';
 
 export class FakeAuth implements AuthPorts {
@@ -11,7 +10,7 @@ export class FakeAuth implements AuthPorts {
   refusal: PasswordError | null = null;
   #byte = 0;
 
-  constructor(tasks: TaskQueue) {
+  constructor(tasks: Scheduler) {
     this.passwords = {
       hash: (password, done) => {
         tasks.yieldTo(() => done(this.refusal, `hash of ${password}`));
