@@ -12,7 +12,7 @@ import { BUNDLE, NODE_BUNDLE, pack, readPackageFlags, writePackageFiles } from '
 import { compileSdk } from './sdk-declarations.js';
 
 /** Size limit of the browser bundle after gzip. */
-const BROWSER_BYTES_MAX = 49_000;
+const BROWSER_BYTES_MAX = 50_000;
 
 const { out, shouldPack } = readPackageFlags('client');
 const sdk = path.join(ROOT, 'libs/client/sdk');

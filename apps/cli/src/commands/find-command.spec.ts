@@ -45,7 +45,7 @@ describe('findCommand', () => {
     ['PUT a b', 'unknown PUT, meant put'],
     ['set a b', 'unknown set, meant put'],
     ['delete a', 'unknown delete, meant del'],
-    ['ls app/', 'unknown ls, meant get --prefix'],
+    ['list app/', 'unknown list, meant get --prefix'],
     ['member rm 1', 'unknown member rm, meant member remove'],
     ['user ls', 'unknown user ls, meant user list'],
     ['status', 'unknown status, meant endpoint status'],

@@ -67,6 +67,14 @@ describe.each([
     return kvs[0] === undefined ? null : decodeUtf8(kvs[0].value);
   }
 
+  test('ls prints one level', async () => {
+    for (const key of ['a/b/1', 'a/b/2', 'a/c']) await put(key, '');
+    const before = (await put('z', '')) - 1;
+    expect((await ctl(['ls', 'a/'])).stdout).toBe('a/b/\na/c\n');
+    const { stdout } = await ctl(['ls', '--delimiter=b', `--rev=${before}`, '-w', 'json']);
+    expect(stdout).toBe('{"key":"a/b","folder":true}\n{"key":"a/c","folder":false}\n');
+  });
+
   describe('diff and history', () => {
     test('diff lists exactly the keys added, changed and deleted between two revisions', async () => {
       await put('d/again', 'x');

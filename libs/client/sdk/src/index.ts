@@ -16,6 +16,8 @@ export {
   type DeleteOptions,
   type DeleteResult,
   type GetOptions,
+  type LevelOptions,
+  type LevelResult,
   type ListOptions,
   type ListResult,
   type Operation,

@@ -1,9 +1,18 @@
+import { concatBytes, decodeUtf8 } from '@conclave/base';
 import { KvService, type RangeRequest, type RangeResponse, type TxnResponse } from '@conclave/wire';
 import type { Caller } from './calls/caller.js';
 import type { RequestOptions } from './calls/request-options.js';
 import type { Scope } from './calls/scope.js';
+import { ClientError } from './client-error.js';
 import type { Entry } from './entry.js';
-import { type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
+import {
+  type Key,
+  type KeyRange,
+  type KeySpace,
+  type Value,
+  prefix,
+  toBytes,
+} from './key-space.js';
 import { type LeasesByTtl, NO_LEASES, withTtlLeases } from './lease/ttl-leases.js';
 import {
   DELETE_OPTIONS,
@@ -12,6 +21,8 @@ import {
   type DeleteResult,
   deleteResult,
   type GetOptions,
+  type LevelOptions,
+  type LevelResult,
   type ListOptions,
   type ListResult,
   listResult,
@@ -25,6 +36,7 @@ import {
   revisionOf,
   ttlOf,
 } from './operations.js';
+import { readLevel } from './read-level.js';
 import { REQUEST_OPTIONS, warnAboutUnknownOptions } from './usage-warnings.js';
 import {
   type Operations,
@@ -40,6 +52,7 @@ const PAGE_ENTRIES = 1_000;
 const SUPPORTED = {
   read: [...READ_OPTIONS, ...REQUEST_OPTIONS],
   stream: [...READ_OPTIONS.filter((name) => name !== 'sort'), ...REQUEST_OPTIONS],
+  level: ['revision', 'serializable', 'delimiter', 'limit', 'keysOnly', 'page', ...REQUEST_OPTIONS],
   put: [...PUT_OPTIONS, ...REQUEST_OPTIONS],
   delete: [...DELETE_OPTIONS, ...REQUEST_OPTIONS],
   compact: ['physical', ...REQUEST_OPTIONS],
@@ -108,6 +121,42 @@ export class Kv {
     warnAboutUnknownOptions(this.#space.logger, 'kv.list()', options, SUPPORTED.read);
     const request = rangeRequest(this.#space, range, options);
     return listResult(this.#space, await this.#range(request, options));
+  }
+
+  /**
+   * Returns the keys and folders directly under the prefix `start`, all from one revision. It sends up to
+   * one request per folder, whatever its size, and `timeoutMs` applies to each. Throws code `compacted`
+   * if the revision is compacted before the last request.
+   */
+  async listLevel(
+    start: Key,
+    options: LevelOptions & RequestOptions = NO_OPTIONS,
+  ): Promise<LevelResult> {
+    const space = this.#space;
+    warnAboutUnknownOptions(space.logger, 'kv.listLevel()', options, SUPPORTED.level);
+    const { page, limit = 0, keysOnly = false, serializable = false } = options;
+    const delimiter = toBytes(options.delimiter ?? '/');
+    if (delimiter.length === 0)
+      throw new ClientError('invalid-argument', 'delimiter must not be empty');
+    const request = rangeRequest(space, prefix(start), { keysOnly, serializable });
+    const stored = concatBytes([space.prefix, toBytes(start)]);
+    const query = {
+      prefix: stored,
+      delimiter,
+      key: page ? concatBytes([stored, page.suffix]) : request.key,
+      revision: (page ?? options).revision ?? 0,
+      limit: limit > 0 ? limit : Infinity,
+    };
+    const { entries, revision, next } = await readLevel(query, (range) =>
+      this.#range({ ...request, ...range }, options),
+    );
+    const folders = entries.flatMap(({ name, kv }) => (kv ? [] : [space.stripPrefix(name)]));
+    return {
+      entries: entries.flatMap(({ kv }) => (kv ? [space.toEntry(kv)] : [])),
+      folders: folders.map((keyBytes) => ({ key: decodeUtf8(keyBytes), keyBytes })),
+      revision,
+      next: next && { revision, suffix: next.subarray(stored.length) },
+    };
   }
 
   /** Returns the number of keys in a range. */

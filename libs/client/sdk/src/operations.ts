@@ -107,6 +107,30 @@ export interface ListResult {
   readonly revision: number;
 }
 
+/** Options for `kv.listLevel()`. */
+export interface LevelOptions extends GetOptions {
+  /** Ends the name of a folder. Default: `/`. */
+  readonly delimiter?: Key;
+  /** The maximum number of entries and folders to return. Default: no limit. */
+  readonly limit?: number;
+  /** Omits the values. */
+  readonly keysOnly?: boolean;
+  /** `next` of the previous result. The list continues at the same revision. */
+  readonly page?: LevelResult['next'] | undefined;
+}
+
+/** One level of a prefix, in key order. */
+export interface LevelResult {
+  /** The keys that have no delimiter after the prefix. */
+  readonly entries: readonly Entry[];
+  /** The distinct prefixes of the other keys, up to and including that delimiter. */
+  readonly folders: readonly { readonly key: string; readonly keyBytes: Uint8Array }[];
+  /** The revision that was read. */
+  readonly revision: number;
+  /** Null unless `limit` cut the result short. */
+  readonly next: { readonly revision: number; readonly suffix: Uint8Array } | null;
+}
+
 /** One step of a transaction. Create it with `get`, `list`, `put` or `del`. */
 export interface Operation<Result = unknown> {
   /** @internal */

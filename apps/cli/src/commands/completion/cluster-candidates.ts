@@ -2,17 +2,9 @@
  * Completes keys, members, users, roles and quotas from the cluster. Errors and timeouts yield no
  * candidates.
  */
-import {
-  decodeStrictUtf8,
-  decodeUtf8,
-  encodeUtf8,
-  escapeText,
-  fromByteString,
-  hexId,
-  prefixEnd,
-  toByteString,
-} from '@conclave/base';
-import { AuthService, KvService, type Member, QuotaService } from '@conclave/wire';
+import { decodeStrictUtf8, decodeUtf8, encodeUtf8, escapeText, hexId } from '@conclave/base';
+import { readLevel } from '@conclave/sdk/read-level';
+import { AuthService, KvService, type Member, QuotaService, RangeResponse } from '@conclave/wire';
 import type { Environment } from '../../shared/command.js';
 import { readConnection } from '../../shared/connection/connection-settings.js';
 import { Endpoints } from '../../shared/connection/endpoints.js';
@@ -123,30 +115,20 @@ function memberCandidates(
   });
 }
 
-/** Completes keys up to the next slash, like directories. Each candidate costs one request. */
+/** Completes keys up to the next slash, like directories. At the timeout, it offers those found so far. */
 async function keysFrom(
   typed: string,
   endpoints: Endpoints,
   timeoutMs: number,
 ): Promise<readonly Candidate[]> {
-  const start = toByteString(encodeUtf8(typed));
-  const rangeEnd = fromByteString(prefixEnd(start) ?? '\0');
+  const prefix = encodeUtf8(typed);
   const until = performance.now() + timeoutMs;
-  const candidates: Candidate[] = [];
-  let from = start === '' ? '\0' : start;
-  while (candidates.length < CANDIDATES_MAX && performance.now() < until) {
-    const request = { key: fromByteString(from), rangeEnd, limit: 1 };
-    const options = { ...request, keysOnly: true, serializable: true };
-    const [kv] = (await endpoints.request(KvService.range, options)).kvs;
-    if (kv === undefined) break;
-    const key = toByteString(kv.key);
-    const slash = key.indexOf('/', start.length);
-    const upTo = slash < 0 ? key : key.slice(0, slash + 1);
-    const text = decodeUtf8(fromByteString(upTo));
-    if (SHELL_SAFE.test(text)) candidates.push({ text, about: '' });
-    const next = slash < 0 ? `${key}\0` : prefixEnd(upTo);
-    if (next === null) break;
-    from = next;
-  }
-  return candidates;
+  const level = { prefix, delimiter: encodeUtf8('/'), key: encodeUtf8(typed || '\0') };
+  const { entries } = await readLevel({ ...level, revision: 0, limit: CANDIDATES_MAX }, (range) =>
+    performance.now() < until
+      ? endpoints.request(KvService.range, { ...range, keysOnly: true, serializable: true })
+      : Promise.resolve(RangeResponse.create()),
+  );
+  const names = entries.map(({ name }) => decodeUtf8(name));
+  return names.filter((text) => SHELL_SAFE.test(text)).map((text) => ({ text, about: '' }));
 }

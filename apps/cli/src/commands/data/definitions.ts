@@ -1,9 +1,19 @@
-/** The rows of `diff`, `history`, `edit`, `export` and `import` in the command table. */
+/** The rows of `ls`, `diff`, `history`, `edit`, `export` and `import` in the command table. */
 import { clusterCommands } from '../../shared/command.js';
 import { SHOW_SECRETS } from '../../shared/flags/flag-table.js';
-import { DIFF, EXPORT, IMPORT } from './flags.js';
+import { DIFF, EXPORT, IMPORT, LS } from './flags.js';
 
 export const DATA_COMMANDS = clusterCommands('insight', {
+  'ls [PREFIX]': {
+    summary: 'Lists the keys and folders on one level of a prefix',
+    group: 'keys',
+    flags: LS,
+    about: `Keys that have the delimiter after PREFIX are grouped into folders, whose names end with
+it. To list the contents of a folder, include its delimiter in PREFIX.`,
+    examples: ['ls', 'ls app/', 'ls user: --delimiter :'],
+    words: ['key', 'none'],
+    load: async () => (await import('./ls.js')).lsCommand,
+  },
   'diff --rev A [--rev B] [KEY [--prefix]]': {
     summary: 'Shows the keys that were added, changed or deleted between two revisions',
     flags: DIFF,

@@ -1,5 +1,10 @@
-/** The flags of `diff`, `history`, `edit`, `export` and `import`. */
+/** The flags of `ls`, `diff`, `history`, `edit`, `export` and `import`. */
 import { PREFIX, SHOW_SECRETS, flagsOf } from '../../shared/flags/flag-table.js';
+
+export const LS = flagsOf([
+  ['delimiter', 'TEXT', '/', 'text that ends the name of a folder'],
+  ['rev', 'N', { computed: 'latest' }, 'revision to list'],
+]);
 
 export const DIFF = [
   ...flagsOf([
@@ -23,6 +28,6 @@ export const IMPORT = flagsOf([
 
 declare module '../../shared/flags/flag-table.js' {
   interface FlagTables {
-    data: typeof DIFF | typeof EXPORT | typeof IMPORT;
+    data: typeof LS | typeof DIFF | typeof EXPORT | typeof IMPORT;
   }
 }

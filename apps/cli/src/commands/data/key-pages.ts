@@ -127,7 +127,7 @@ export class CompactedError extends Error {
   }
 }
 
-async function withRevisionErrors(
+export async function withRevisionErrors(
   revision: number,
   send: () => Promise<RangeResponse>,
 ): Promise<RangeResponse> {
