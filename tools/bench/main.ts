@@ -8,6 +8,7 @@ import { failover } from './failover/main.js';
 import { hosts } from './hosts/main.js';
 import { get } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
+import { level } from './level.js';
 import { ordinary } from './ordinary.js';
 import { recovery, report } from './report/main.js';
 import { service } from './service/main.js';
@@ -28,6 +29,7 @@ const COMMANDS: Record<string, Command> = {
   storm,
   soak,
   churn,
+  level,
   get,
 };
 

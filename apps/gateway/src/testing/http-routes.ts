@@ -12,9 +12,11 @@ const PLAIN_ROUTES = [
   ['PUT', `/api/keys/${SECRET}`],
   ['PUT', `/api/keys/${SECRET}?ttl=60`],
   ['DELETE', `/api/keys/${SECRET}`],
+  ['DELETE', `/api/keys/${SECRET}?lock=${SECRET}@2`],
   ['POST', `/api/renew/${SECRET}`],
   ['GET', '/api/list?prefix='],
   ['GET', `/api/list?prefix=${SECRET}&page=2-2-0.AA`],
+  ['GET', '/api/list?prefix=&delimiter=/'],
   ['GET', '/api/events?prefix='],
   ['GET', `/api/events?key=${SECRET}&after=2-2-0`],
 ] as const;

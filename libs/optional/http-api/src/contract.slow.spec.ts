@@ -21,7 +21,9 @@ test.each(SEEDS)(
     });
     const { violations, seen } = await simulation.settle(run, 900_000);
     expect(violations.slice(0, 20)).toEqual([]);
-    expect([...seen]).toEqual(expect.arrayContaining(['0', '201', '412', '429', '507']));
+    expect([...seen]).toEqual(
+      expect.arrayContaining(['0', '201', '412', '429', '507', 'fenced', 'lock-lost', 'level']),
+    );
   },
   300_000,
 );

@@ -23,6 +23,7 @@ export const ERROR_STATUS = {
   'no-ttl': 409,
   'write-id-rejected': 409,
   'not-applied': 409,
+  'lock-lost': 409,
   'page-expired': 410,
   'precondition-failed': 412,
   'too-large': 413,

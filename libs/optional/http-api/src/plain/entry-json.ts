@@ -11,6 +11,10 @@ export function deletionJson({ key, modRevision }: KeyValue): string {
   return `{${field('key', key)},"revision":${modRevision}}`;
 }
 
+export function folderJson(name: Uint8Array): string {
+  return `{${field('key', name)}}`;
+}
+
 function field(name: string, bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   // Python's `splitlines` takes U+0085 for the end of a line.

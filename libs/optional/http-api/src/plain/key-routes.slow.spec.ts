@@ -74,6 +74,16 @@ describe.each(SERVERS)('on a %s', (server) => {
       ['DELETE', { 'if-match': '2' }, '412 precondition-failed'],
       ['DELETE', { 'if-match': '3' }, '204'],
       ['DELETE', { 'if-match': '3' }, '412 precondition-failed'],
+      ['PUT', { 'if-match': '"0"' }, '412 precondition-failed'],
+      ['PUT', { 'if-none-match': '"0", "x"' }, '204'],
+      ['GET', { 'if-none-match': '""' }, '200'],
+      ['GET', { 'if-none-match': '' }, '200'],
+      ['GET', { 'if-none-match': '"05", "4,5,6"' }, '200'],
+      ['GET', { 'if-none-match': ', "x",, W/"5" ,' }, '304'],
+      ['PUT', { 'if-match': '"4", "6"' }, '412 precondition-failed'],
+      ['PUT', { 'if-match': '"4", "5"', 'if-none-match': '"9", "5"' }, '412 precondition-failed'],
+      ['PUT', { 'if-match': '"4", "5"', 'if-none-match': '"9"' }, '204'],
+      ['DELETE', { 'if-match': '"6", "7"' }, '204'],
     ] as const;
     for (const [method, headers, expected] of steps) {
       const outcome = await bench.outcome(`${method} /api/keys/k`, headers);
@@ -93,7 +103,15 @@ describe.each(SERVERS)('on a %s', (server) => {
       ['PUT /api/keys?key=100%', {}, '400 invalid-request'],
       ['PUT /api/keys/', {}, '400 invalid-request'],
       ['PUT /api/keys/k', { 'if-match': '' }, '400 invalid-request'],
-      ['PUT /api/keys/k', { 'if-match': '"0"' }, '400 invalid-request'],
+      ['PUT /api/keys/k', { 'if-match': '0' }, '400 invalid-request'],
+      ['PUT /api/keys/k', { 'if-none-match': '' }, '400 invalid-request'],
+      ['PUT /api/keys/k', { 'if-none-match': '"*"' }, '400 invalid-request'],
+      ['PUT /api/keys/k', { 'if-none-match': '*, "2"' }, '400 invalid-request'],
+      ['PUT /api/keys/k', { 'if-match': '2,'.repeat(33) }, '400 invalid-request'],
+      ['PUT /api/keys/k?lock=l', {}, '400 invalid-request'],
+      ['PUT /api/keys/k?lock=l@0', {}, '400 invalid-request'],
+      ['DELETE /api/keys/k?lock=@2', {}, '400 invalid-request'],
+      ['GET /api/list?prefix=&delimiter=', {}, '400 invalid-request'],
       ['PUT /api/keys/k?ttl=5', { 'write-id': 'abc' }, '400 invalid-request'],
       [
         'PUT /api/keys/k',
@@ -180,6 +198,48 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(bench.calls).toEqual(['Range']);
   });
 
+  test('a write under a lock is applied only while it is held, and a repetition gets the first result', async () => {
+    await bench.send('PUT /api/keys?key=/l%FF&ttl=600', CREATE);
+    const target = '/api/keys/k?lock=/l%FF@2';
+    const writes = [
+      [`DELETE ${target}`, newWriteId(), '404 key-not-found'],
+      [`PUT ${target}`, { ...CREATE, ...newWriteId() }, '201'],
+      [`PUT ${target}&ttl=600`, { ...CREATE, ...newWriteId() }, '412 precondition-failed'],
+      [`DELETE ${target}`, { 'if-match': '1, 3', ...newWriteId() }, '204'],
+      [`PUT ${target}&ttl=600`, newWriteId(), '204'],
+    ] as const;
+    const expectFirstResults = async (): Promise<void> => {
+      for (const [line, headers, expected] of writes)
+        expect([line, await bench.outcome(line, headers)]).toEqual([line, expected]);
+    };
+    await expectFirstResults();
+    for (const method of ['DELETE', 'PUT']) {
+      await bench.send(`${method} /api/keys?key=/l%FF`);
+      const { revision } = bench.machine.store;
+      bench.compact();
+      await expectFirstResults();
+      for (const line of new Set(writes.map(([one]) => one))) {
+        for (const headers of [{}, CREATE, newWriteId()])
+          expect([line, await bench.outcome(line, headers)]).toEqual([line, '409 lock-lost']);
+      }
+      expect([bench.machine.store.revision, bench.machine.leases.size]).toEqual([revision, 1]);
+    }
+  });
+
+  test('one level has keys and folders, in pages of one revision', async () => {
+    for (const key of ['a', 'b/1', 'b/2', '%FF/1']) await bench.send(`PUT /api/keys?key=p/${key}`);
+    const query = 'prefix=p/&delimiter=/&limit=2';
+    const first = await list(query);
+    expect(first).toMatchObject({ keys: [{ key: 'p/a' }], folders: [{ key: 'p/b/' }] });
+    bench.put('p/c/1', '');
+    const folders = [{ keyBase64: btoa('p/\xff/') }];
+    expect(await list(`${query}&page=${first.next}`)).toEqual({ revision: 5, keys: [], folders });
+    bench.compact();
+    expect(await bench.outcome(`GET /api/list?${query}&page=${first.next}`)).toBe(
+      '410 page-expired',
+    );
+  });
+
   test('all attempts with one Write-Id return the first result', async () => {
     const [lock, loser, release] = [newWriteId(), newWriteId(), newWriteId()];
     for (let attempt = 0; attempt < 2; attempt++) {
@@ -249,11 +309,11 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(outcome).toBe('410 page-expired');
   });
 
-  test('a page of large values is limited in bytes', async () => {
+  test.each(['', '&delimiter=/'])('a page of large values is limited in bytes%s', async (level) => {
     for (let i = 10; i < 40; i++) bench.put(`big/${i}`, 'x'.repeat(200_000));
     const pages: string[][] = [];
     for (let next: string | undefined = ''; next !== undefined;) {
-      const page: ListPage = await list(`prefix=big/&page=${next}`);
+      const page: ListPage = await list(`prefix=big/${level}&page=${next}`);
       pages.push(page.keys.map(({ key, value }) => `${key} ${value.length}`));
       next = page.next;
     }
@@ -302,7 +362,13 @@ describe.each(SERVERS)('on a %s', (server) => {
       'vvvvvvvvvv200',
     );
     expect(bench.calls.filter((call) => call === 'Authenticate')).toHaveLength(1);
-    expect(await bench.outcome('PUT /api/keys/other', basic('ann'))).toBe('403 permission-denied');
+    for (const line of [
+      'PUT /api/keys/other',
+      'PUT /api/keys/app/k?lock=other@2',
+      'GET /api/list?prefix=&delimiter=/',
+    ])
+      expect(await bench.outcome(line, basic('ann'))).toBe('403 permission-denied');
+    expect(await bench.outcome('GET /api/list?prefix=app/&delimiter=/', basic('ann'))).toBe('200');
 
     // The same password gets a new token without an error.
     cluster.ok(AuthService.userChangePassword, { name: 'ann', password: 'ann' });

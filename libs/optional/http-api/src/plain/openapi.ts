@@ -2,8 +2,9 @@
 import { ERROR_STATUS, type ErrorCode } from './api-error.js';
 import { EVENT_ID_HEADER, FENCING_TOKEN_HEADER, TTL_HEADER } from './api-request.js';
 import { PAGE_KEYS_MAX, TTL_SECONDS_MAX, WAIT_SECONDS_MAX } from './plain-limits.js';
-import { TAG_PATTERN } from './preconditions.js';
+import { TAGS_PATTERN } from './preconditions.js';
 import { PAGE_TOKEN_PATTERN } from './read-routes.js';
+import { LOCK_PATTERN } from './write-routes.js';
 
 const STRING = { type: 'string' };
 const KEY = { type: 'string', minLength: 1 };
@@ -27,7 +28,24 @@ const PARAMETERS = {
   pathKey: parameter('path', 'key', KEY, 'UTF-8 without a leading slash, `//`, `/./` or `/../`.'),
   key: parameter('query', 'key', KEY, 'Any key. Each `%XX` is one byte.'),
   prefix: parameter('query', 'prefix', STRING, 'The start of the keys. Empty selects all keys.'),
-  limit: parameter('query', 'limit', count(PAGE_KEYS_MAX), 'The maximum number of keys.'),
+  delimiter: parameter(
+    'query',
+    'delimiter',
+    KEY,
+    'Lists one level. Keys that have these bytes after the prefix are grouped into `folders`.',
+  ),
+  lock: parameter(
+    'query',
+    'lock',
+    matching(LOCK_PATTERN.source),
+    '`KEY@TOKEN`. The write is applied only while that lock is held with that fencing token.',
+  ),
+  limit: parameter(
+    'query',
+    'limit',
+    count(PAGE_KEYS_MAX),
+    'The maximum number of keys and folders.',
+  ),
   page: parameter(
     'query',
     'page',
@@ -47,14 +65,14 @@ const PARAMETERS = {
   ifMatch: parameter(
     'header',
     'If-Match',
-    matching(TAG_PATTERN.source),
-    'The ETag that the key must have, or `*` if it must exist.',
+    matching(TAGS_PATTERN.source),
+    'ETags of which the key must have one, or `*` if it must exist.',
   ),
   ifNoneMatch: parameter(
     'header',
     'If-None-Match',
-    matching(TAG_PATTERN.source),
-    'An ETag that the key must not have, or `*` if it must not exist.',
+    matching(TAGS_PATTERN.source),
+    'ETags that the key must not have, or `*` if it must not exist.',
   ),
   writeId: parameter(
     'header',
@@ -92,6 +110,7 @@ const COMMON_ERRORS: readonly ErrorCode[] = [
 ];
 const WRITE_ERRORS: readonly ErrorCode[] = [
   'precondition-failed',
+  'lock-lost',
   'write-id-rejected',
   'not-supported',
 ];
@@ -110,7 +129,7 @@ function errorResponses(...own: ErrorCode[]): object {
 
 /** `suffix` distinguishes the operations of the two ways to give a key. */
 function keyOperations(key: object, suffix: string): object {
-  const { wait, after, ttl, ifMatch, ifNoneMatch, writeId } = PARAMETERS;
+  const { wait, after, ttl, lock, ifMatch, ifNoneMatch, writeId } = PARAMETERS;
   const headers = { ...HEADERS.etag, ...HEADERS.token, ...HEADERS.eventId };
   const read = {
     parameters: [key, wait, after, ifMatch, ifNoneMatch],
@@ -135,7 +154,7 @@ function keyOperations(key: object, suffix: string): object {
     put: {
       operationId: `put${suffix}`,
       summary: 'Write a key',
-      parameters: [key, ttl, ifMatch, ifNoneMatch, writeId],
+      parameters: [key, ttl, lock, ifMatch, ifNoneMatch, writeId],
       requestBody: { content: VALUE },
       responses: {
         201: {
@@ -155,7 +174,7 @@ function keyOperations(key: object, suffix: string): object {
     delete: {
       operationId: `delete${suffix}`,
       summary: 'Delete a key',
-      parameters: [key, ifMatch, ifNoneMatch, writeId],
+      parameters: [key, lock, ifMatch, ifNoneMatch, writeId],
       responses: {
         204: { description: 'The key was deleted.' },
         ...errorResponses(...WRITE_ERRORS, 'key-not-found'),
@@ -165,7 +184,7 @@ function keyOperations(key: object, suffix: string): object {
 }
 
 function renewOperations(key: object, suffix: string): object {
-  const ownTag = matching(TAG_PATTERN.source.replace('\\*|', ''));
+  const ownTag = matching(TAGS_PATTERN.source.replace('\\*|', ''));
   const headers = { ...HEADERS.etag, ...HEADERS.ttl, ...HEADERS.token };
   return {
     post: {
@@ -190,11 +209,11 @@ const EVENTS_DESCRIPTION = `Give either \`prefix\` or \`key\`. The data of each 
 - \`error\`: an Error, after which the stream ends.`;
 
 function selectionPaths(): object {
-  const { key, prefix, limit, page, wait, after, lastEventId } = PARAMETERS;
+  const { key, prefix, delimiter, limit, page, wait, after, lastEventId } = PARAMETERS;
   const list = {
     operationId: 'list',
     summary: 'List the keys with a prefix, in pages at one revision',
-    parameters: [required(prefix), limit, page, wait, after],
+    parameters: [required(prefix), delimiter, limit, page, wait, after],
     responses: {
       200: { description: 'A page.', headers: HEADERS.eventId, content: json(schemaRef('Page')) },
       ...errorResponses('page-expired'),
@@ -226,12 +245,18 @@ const SCHEMAS = {
       revision: { ...REVISION, description: 'The revision of the last write, as in the ETag.' },
     },
   },
+  Folder: {
+    type: 'object',
+    description: 'The common prefix of its keys, which ends with the delimiter.',
+    properties: { key: STRING, keyBase64: BASE64 },
+  },
   Page: {
     type: 'object',
     required: ['revision', 'keys'],
     properties: {
       revision: REVISION,
       keys: { type: 'array', items: schemaRef('Entry') },
+      folders: { type: 'array', items: schemaRef('Folder'), description: 'Only with `delimiter`.' },
       next: { ...STRING, description: 'Absent on the last page.' },
     },
   },

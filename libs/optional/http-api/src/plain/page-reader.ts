@@ -2,13 +2,21 @@
  * Reads a selection in pages. A page is limited in keys and in bytes, and only a few are read at a time,
  * so memory does not depend on the size of the values or on the number of clients.
  */
-import { type StatusCode, type StreamedMessage, concatBytes, toByteString } from '@conclave/base';
+import {
+  type ByteString,
+  type StatusCode,
+  type StreamedMessage,
+  concatBytes,
+  fromByteString,
+  toByteString,
+} from '@conclave/base';
+import { type LevelRange, readLevel } from '@conclave/sdk/read-level';
 import { type KeyValue, KvService, RangeResponse, FieldReader } from '@conclave/wire';
 import type { ApiCaller } from './api-caller.js';
 import { ApiError, callError } from './api-error.js';
 import type { Cancellation } from './cancellation.js';
 import { type KeySelection, type Position, positionOf, revisionOf } from './key-selection.js';
-import type { PlainLimits } from './plain-limits.js';
+import { PAGE_REQUESTS_MAX, type PlainLimits } from './plain-limits.js';
 import { ReadQueue } from './read-queue.js';
 
 /** Where a later page starts. */
@@ -18,9 +26,17 @@ export interface PageStart {
   readonly key: Uint8Array;
 }
 
+/** Selects one level of a prefix. */
+export interface Level {
+  readonly prefix: ByteString;
+  readonly delimiter: ByteString;
+}
+
 export interface Page {
   readonly position: Position;
   readonly entries: readonly KeyValue[];
+  /** Only in the page of a level. */
+  readonly folders?: readonly Uint8Array[];
   /** Null for the last page. */
   readonly next: PageStart | null;
 }
@@ -48,18 +64,20 @@ export class PageReader {
     selection: KeySelection,
     start: PageStart | null,
     limit: number,
+    level: Level | null = null,
   ): Promise<Page> {
     return this.#queue.read(caller, {
       group: '',
       name: JSON.stringify([
         selection.name,
         limit,
+        level?.delimiter,
         start?.eventId,
         start && toByteString(start.key),
       ]),
       // In an overload, the lists that have begun are completed first.
       mustComplete: start !== null,
-      run: (cancellation) => this.#read(caller, selection, start, limit, cancellation),
+      run: (cancellation) => this.#read(caller, selection, start, limit, level, cancellation),
     });
   }
 
@@ -68,26 +86,63 @@ export class PageReader {
     selection: KeySelection,
     start: PageStart | null,
     limit: number,
+    level: Level | null,
     cancellation: Cancellation,
   ): Promise<Page> {
     const { pageBytes } = this.#limits;
     const revision = start === null ? 0 : revisionOf(start.eventId);
     if (revision === null) throw pageExpired();
-    const response = await caller.call(
-      KvService.range,
-      { key: (start ?? selection).key, rangeEnd: selection.rangeEnd, revision, limit },
-      { cancellation, readStreamed: (message) => readFirstKeys(message, pageBytes) },
-    );
-    const current = positionOf(response);
-    const position = start === null ? current : selection.resume(start.eventId, current);
-    if (position === null) throw pageExpired();
-    const entries = firstKeys(response.kvs, pageBytes);
-    const last = entries.at(-1);
-    const hasMore = response.more || entries.length < response.kvs.length;
-    if (!hasMore || last === undefined) return { position, entries, next: null };
-    const key = concatBytes([last.key, Uint8Array.of(0)]);
-    return { position, entries, next: { eventId: selection.eventId(position), key } };
+    let eventId = start?.eventId;
+    let position!: Position;
+    const read = async (range: LevelRange): Promise<RangeResponse> => {
+      const response = await caller.call(KvService.range, range, {
+        cancellation,
+        readStreamed: (message) => readFirstKeys(message, pageBytes),
+      });
+      const current = positionOf(response);
+      const resumed = eventId === undefined ? current : selection.resume(eventId, current);
+      if (resumed === null) throw pageExpired();
+      position = resumed;
+      eventId = selection.eventId(position);
+      return response;
+    };
+    const range = { key: (start ?? selection).key, rangeEnd: selection.rangeEnd, revision, limit };
+    const { next, ...content } = await (level === null
+      ? keysPage(read, range, pageBytes)
+      : levelPage(read, range, pageBytes, level));
+    return {
+      ...content,
+      position,
+      next: next && { eventId: selection.eventId(position), key: next },
+    };
   }
+}
+
+type ReadRange = (range: LevelRange) => Promise<RangeResponse>;
+type PageContent = Pick<Page, 'entries' | 'folders'> & { readonly next: Uint8Array | null };
+
+async function keysPage(
+  read: ReadRange,
+  range: LevelRange,
+  bytesMax: number,
+): Promise<PageContent> {
+  const { kvs, more } = await read(range);
+  const entries = firstKeys(kvs, bytesMax);
+  const last = more || entries.length < kvs.length ? entries.at(-1) : undefined;
+  return { entries, next: last ? concatBytes([last.key, Uint8Array.of(0)]) : null };
+}
+
+async function levelPage(
+  read: ReadRange,
+  range: LevelRange,
+  bytesMax: number,
+  level: Level,
+): Promise<PageContent> {
+  const [prefix, delimiter] = [fromByteString(level.prefix), fromByteString(level.delimiter)];
+  const query = { ...range, prefix, delimiter, bytesMax, requestsMax: PAGE_REQUESTS_MAX };
+  const { entries, next } = await readLevel(query, read);
+  const folders = entries.filter(({ kv }) => kv === null).map(({ name }) => name);
+  return { entries: entries.flatMap(({ kv }) => kv ?? []), folders, next };
 }
 
 /** Returns the keys up to the one that reaches `bytesMax`. */

@@ -48,7 +48,7 @@ interface Route {
 
 const BASE = '/api/';
 const GET_KEY: Operation = { serve: getKey, parameters: ['wait', 'after'] };
-const LIST_PARAMETERS = ['prefix', 'limit', 'page', 'wait', 'after'];
+const LIST_PARAMETERS = ['prefix', 'delimiter', 'limit', 'page', 'wait', 'after'];
 
 export const ROUTES: readonly Route[] = [
   {
@@ -57,8 +57,8 @@ export const ROUTES: readonly Route[] = [
     methods: {
       GET: GET_KEY,
       HEAD: GET_KEY,
-      PUT: { serve: putKey, parameters: ['ttl'] },
-      DELETE: { serve: deleteKey, parameters: [] },
+      PUT: { serve: putKey, parameters: ['ttl', 'lock'] },
+      DELETE: { serve: deleteKey, parameters: ['lock'] },
     },
   },
   { path: '/api/renew', hasKey: true, methods: { POST: { serve: renewKey, parameters: [] } } },

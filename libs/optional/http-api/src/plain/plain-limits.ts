@@ -5,6 +5,10 @@ const KIB = 1024;
 const MIB = KIB * KIB;
 
 export const PAGE_KEYS_MAX = 1_000;
+/** Each large folder takes a Range request, and a page must be complete before its client times out. */
+export const PAGE_REQUESTS_MAX = 100;
+/** Each tag is a comparison, which counts toward `--max-txn-ops`. */
+export const ENTITY_TAGS_MAX = 32;
 export const WAIT_SECONDS_MAX = 300;
 export const TTL_SECONDS_MAX = 1_000_000_000;
 

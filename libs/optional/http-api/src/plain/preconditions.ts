@@ -1,12 +1,24 @@
 /** `If-Match` and `If-None-Match` (RFC 9110, section 13.1). An entity tag is the key's `mod_revision`. */
-import type { IncomingHttpHeaders } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { Compare, CompareResult, CompareTarget } from '@conclave/wire';
 import { ApiError, invalidValue } from './api-error.js';
+import type { Guard } from './guarded-write.js';
+import { ENTITY_TAGS_MAX } from './plain-limits.js';
 
-/** Proxies that compress a response make its tag weak, and shell scripts tend to lose the quotes. */
-export const TAG_PATTERN = /^(?:\*|(?:W\/)?"([1-9][0-9]{0,14})"|([1-9][0-9]{0,14}))$/;
+/**
+ * Proxies that compress a response make its tag weak, and shell scripts tend to lose the quotes. `"*"` is
+ * rejected: as an unknown tag, it would let a write replace a lock.
+ */
+const TAG = /(?:W\/)?"(?:[!#-)+-~\x80-\xff]?|[!#-~\x80-\xff]{2,})"|[1-9][0-9]{0,14}/g;
+const OWN_TAG = /^(?:W\/)?"?([1-9][0-9]{0,14})"?$/;
+const MORE_TAGS = String.raw`(?:[ \t]*,[ \t,]*(?:${TAG.source})){0,${ENTITY_TAGS_MAX - 1}}`;
+/** A list may have empty elements (RFC 9110, section 5.6.1.2). */
+export const TAGS_PATTERN = new RegExp(
+  String.raw`^(?:\*|(?:,[ \t,]*)?(?:${TAG.source})${MORE_TAGS}(?:[ \t,]*,)?)$`,
+);
 
-type Tag = number | '*' | null;
+/** A list omits the tags that are not revisions, because they match no key. */
+type Tags = readonly number[] | '*' | null;
 
 export function entityTag(modRevision: number): string {
   return `"${modRevision}"`;
@@ -19,16 +31,17 @@ export function preconditionFailed(): ApiError {
 
 /** In the methods, the `mod_revision` of a missing key is 0. */
 export class Preconditions {
-  readonly ifMatch: Tag;
-  readonly ifNoneMatch: Tag;
+  readonly ifMatch: Tags;
+  readonly ifNoneMatch: Tags;
 
-  constructor(headers: IncomingHttpHeaders) {
-    this.ifMatch = parseTag('If-Match', headers['if-match']);
-    this.ifNoneMatch = parseTag('If-None-Match', headers['if-none-match']);
+  constructor({ method, headers }: IncomingMessage) {
+    const isRead = method === 'GET' || method === 'HEAD';
+    this.ifMatch = parseTags('If-Match', headers['if-match'], isRead);
+    this.ifNoneMatch = parseTags('If-None-Match', headers['if-none-match'], isRead);
   }
 
-  get isEmpty(): boolean {
-    return this.ifMatch === null && this.ifNoneMatch === null;
+  passes(modRevision: number): boolean {
+    return this.passesIfMatch(modRevision) && this.passesIfNoneMatch(modRevision);
   }
 
   passesIfMatch(modRevision: number): boolean {
@@ -39,24 +52,39 @@ export class Preconditions {
     return !matches(this.ifNoneMatch, modRevision);
   }
 
-  /** The same conditions, for a transaction. */
-  compares(key: Uint8Array): Compare[] {
-    const compares: Compare[] = [];
-    if (this.ifMatch !== null) compares.push(compare(key, this.ifMatch, true));
-    if (this.ifNoneMatch !== null) compares.push(compare(key, this.ifNoneMatch, false));
-    return compares;
+  /**
+   * The same conditions, for a transaction. Single tags must give the same transaction in every release,
+   * because a write may be repeated on another server.
+   */
+  guards(key: Uint8Array): Guard[] {
+    const compares = (tags: Tags, mustMatch: boolean): Compare[] =>
+      (tags === '*' ? [tags] : (tags ?? [])).map((tag) => compare(key, tag, mustMatch));
+    const { ifMatch } = this;
+    const error = preconditionFailed;
+    const guards: Guard[] = [];
+    const all = compares(this.ifNoneMatch, false);
+    if (ifMatch === null || ifMatch === '*' || ifMatch.length === 1) {
+      all.unshift(...compares(ifMatch, true));
+    } else {
+      // A transaction has no "or". One of the tags matches unless all of them differ.
+      guards.push({ compare: compares(ifMatch, false), branch: 'failure', error });
+    }
+    if (all.length > 0) guards.push({ compare: all, branch: 'success', error });
+    return guards;
   }
 }
 
-function parseTag(name: string, text: string | undefined): Tag {
+function parseTags(name: string, text: string | undefined, isRead: boolean): Tags {
   if (text === undefined) return null;
-  const match = TAG_PATTERN.exec(text);
-  if (match === null) throw invalidValue(name, '* or one ETag, such as "12"', text);
-  return text === '*' ? text : Number(match[1] ?? match[2]);
+  if (text === '*') return text;
+  // An empty list is valid, but in a write it is probably an unset variable.
+  if (!TAGS_PATTERN.test(text) && !(isRead && text === ''))
+    throw invalidValue(name, `* or 1 to ${ENTITY_TAGS_MAX} ETags, such as "12", "15"`, text);
+  return (text.match(TAG) ?? []).flatMap((tag) => OWN_TAG.exec(tag)?.[1] ?? []).map(Number);
 }
 
-function matches(tag: Tag, modRevision: number): boolean {
-  return tag === '*' ? modRevision > 0 : tag === modRevision;
+function matches(tags: Tags, modRevision: number): boolean {
+  return tags === '*' ? modRevision > 0 : tags !== null && tags.includes(modRevision);
 }
 
 function compare(key: Uint8Array, tag: number | '*', mustMatch: boolean): Compare {

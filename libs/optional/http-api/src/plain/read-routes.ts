@@ -7,7 +7,7 @@ import { type ByteString, fromByteString, toByteString } from '@conclave/base';
 import { KvService, type RangeResponse } from '@conclave/wire';
 import { ApiError, invalidValue } from './api-error.js';
 import { type ApiRequest, EVENT_ID_HEADER, FENCING_TOKEN_HEADER } from './api-request.js';
-import { entryJson } from './entry-json.js';
+import { entryJson, folderJson } from './entry-json.js';
 import { JSON_TYPE } from './exchange.js';
 import { KeySelection, positionOf } from './key-selection.js';
 import type { PageStart } from './page-reader.js';
@@ -22,7 +22,7 @@ export function keyNotFound(): ApiError {
 export async function getKey(request: ApiRequest): Promise<void> {
   const { message, target, caller, exchange, gets } = request;
   const selection = KeySelection.ofKey(request.key);
-  const conditions = new Preconditions(message.headers);
+  const conditions = new Preconditions(message);
   const seconds = target.count('wait', WAIT_SECONDS_MAX);
   // A limit bypasses a gateway's cache. Its revision may be compacted, which would end every wait at once.
   const range = { key: selection.key, limit: seconds === null ? 0 : 1 };
@@ -57,12 +57,17 @@ export async function listKeys(request: ApiRequest): Promise<void> {
   const { target, caller, exchange, pages } = request;
   const prefix = target.text('prefix');
   const selection = KeySelection.ofPrefix(prefix);
+  const delimiter = target.text('delimiter');
+  if (delimiter === '') throw invalidValue('delimiter', 'at least one byte, such as /', delimiter);
+  const level = delimiter === null ? null : { prefix: prefix ?? '', delimiter };
   const limit = target.count('limit', PAGE_KEYS_MAX) ?? PAGE_KEYS_MAX;
   const seconds = target.count('wait', WAIT_SECONDS_MAX);
   const start = parsePageToken(target.text('page') ?? '', prefix ?? '');
   if (seconds !== null && start === null) await waitAfterEventId(request, selection, seconds);
-  const { position, entries, next } = await pages.read(caller, selection, start, limit);
+  const page = await pages.read(caller, selection, start, limit, level);
+  const { position, entries, folders, next } = page;
   const fields = [`"revision":${position.revision}`, `"keys":[${entries.map(entryJson).join()}]`];
+  if (folders) fields.push(`"folders":[${folders.map(folderJson).join()}]`);
   if (next !== null) fields.push(`"next":"${pageToken(next, prefix ?? '')}"`);
   const headers = { 'Content-Type': JSON_TYPE, [EVENT_ID_HEADER]: selection.eventId(position) };
   exchange.respond(200, headers, `{${fields.join()}}\n`);

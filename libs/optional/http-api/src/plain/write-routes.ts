@@ -1,12 +1,13 @@
 /** `PUT`, `DELETE` and renewals. A key with a TTL has a lease of its own, which clients never see. */
 import type { OutgoingHttpHeaders } from 'node:http';
-import { WRITE_ID, WRITE_ID_REUSED, parseWriteId } from '@conclave/base';
+import { WRITE_ID, WRITE_ID_REUSED, fromByteString, parseWriteId } from '@conclave/base';
 import {
   EtcdError,
   type KeyValue,
   KvService,
   LeaseService,
   type MethodDescriptor,
+  createdAt,
   deleteOp,
   putOp,
 } from '@conclave/wire';
@@ -14,6 +15,7 @@ import { UNCANCELABLE } from './api-caller.js';
 import { ApiError, type ErrorCode, hasMessage, invalidValue, isTemporary } from './api-error.js';
 import { type ApiRequest, FENCING_TOKEN_HEADER, TTL_HEADER } from './api-request.js';
 import { Cancellation } from './cancellation.js';
+import { type Guard, guardedResult, guardedTxn } from './guarded-write.js';
 import { leaseIdOf, legacyLeaseId, readKeyLease } from './key-leases.js';
 import { KeySelection, positionOf } from './key-selection.js';
 import { TTL_SECONDS_MAX } from './plain-limits.js';
@@ -23,6 +25,9 @@ import { keyNotFound } from './read-routes.js';
 interface Write {
   readonly key: Uint8Array;
   readonly conditions: Preconditions;
+  readonly hasLock: boolean;
+  /** The lock, followed by the conditions. */
+  readonly guards: readonly Guard[];
   readonly writeId: string | null;
 }
 
@@ -32,7 +37,7 @@ interface Stored {
   readonly ttl: number | null;
 }
 
-function writeOf({ message, key }: ApiRequest): Write {
+function writeOf({ message, target, key: name }: ApiRequest): Write {
   const writeId = (message.headers[WRITE_ID] as string | undefined) ?? null;
   if (writeId !== null && !parseWriteId(writeId)?.position) {
     throw invalidValue('Write-Id', 'a version 7 UUID, or UUID/SEQUENCE/LOWEST', writeId);
@@ -41,8 +46,25 @@ function writeOf({ message, key }: ApiRequest): Write {
   if (writeId?.startsWith('00000000-0000-')) {
     throw new ApiError('write-id-rejected', 'Write-Id has expired, because its time is 0');
   }
-  const conditions = new Preconditions(message.headers);
-  return { key: KeySelection.ofKey(key).key, conditions, writeId };
+  const conditions = new Preconditions(message);
+  const { key } = KeySelection.ofKey(name);
+  const lock = lockGuards(target.text('lock'));
+  const guards = [...lock, ...conditions.guards(key)];
+  return { key, conditions, hasLock: lock.length > 0, guards, writeId };
+}
+
+export const LOCK_PATTERN = /^([\s\S]+)@([1-9][0-9]{0,14})$/;
+
+/** The lock is a parameter, because an older server would ignore a header and apply the write. */
+function lockGuards(parameter: string | null): Guard[] {
+  if (parameter === null) return [];
+  const [, lock, digits] = LOCK_PATTERN.exec(parameter) ?? [];
+  if (lock === undefined)
+    throw invalidValue('lock', 'a key and its fencing token, such as locks/job@12', parameter);
+  const token = Number(digits);
+  const text = `the lock is not held with the fencing token ${token}; acquire it again`;
+  const error = (): ApiError => new ApiError('lock-lost', text);
+  return [{ compare: [createdAt(fromByteString(lock), token)], branch: 'success', error }];
 }
 
 export async function putKey(request: ApiRequest): Promise<void> {
@@ -112,14 +134,14 @@ async function put(
   value: Uint8Array,
   lease: bigint,
 ): Promise<number> {
-  const { key, conditions } = write;
-  if (conditions.isEmpty) {
+  const { key, guards } = write;
+  if (guards.length === 0) {
     const response = await sendWrite(request, write, KvService.put, { key, value, lease });
     return positionOf(response).revision;
   }
-  const txn = { compare: conditions.compares(key), success: [putOp(key, value, lease)] };
+  const txn = guardedTxn(guards, putOp(key, value, lease));
   const response = await sendWrite(request, write, KvService.txn, txn);
-  if (!response.succeeded) throw preconditionFailed();
+  guardedResult(guards, response);
   return positionOf(response).revision;
 }
 
@@ -132,11 +154,11 @@ async function putWithTtl(
   const { caller, leases } = request;
   const { key, conditions, writeId } = write;
   // This read saves the lease if the caller lacks permission, or polls a lock that is held. A repeated
-  // write must get its first result instead, which may be that it holds the lock.
+  // write must get its first result instead, which may be that it holds the lock. `lock-lost` takes
+  // precedence too.
   const before = await caller.call(KvService.range, { key, keysOnly: true });
-  const current = before.kvs[0]?.modRevision ?? 0;
-  const passes = conditions.passesIfMatch(current) && conditions.passesIfNoneMatch(current);
-  if (!passes && writeId === null) throw preconditionFailed();
+  const passes = conditions.passes(before.kvs[0]?.modRevision ?? 0);
+  if (!passes && writeId === null && !write.hasLock) throw preconditionFailed();
   const ID = leaseIdOf(key, wanted, writeId);
   if (passes) leases.retain(ID);
   try {
@@ -148,7 +170,7 @@ async function putWithTtl(
     if (granted !== null && revision > positionOf(before).revision)
       return { revision, ttl: granted };
     // The result or the lease is from an earlier attempt, so some or all of the TTL has passed.
-    const renewed = await renew(request, key, revision);
+    const renewed = await renew(request, key, (written) => written === revision);
     if (passes && renewed?.lease !== ID) await leases.release(caller, ID, writeId);
     return { revision, ttl: renewed?.ttl ?? 0 };
   } catch (error) {
@@ -209,53 +231,54 @@ async function remove(
   request: ApiRequest,
   write: Write,
 ): Promise<{ deleted: number; revision: number }> {
-  const { key, conditions } = write;
-  if (conditions.isEmpty) {
+  const { key, guards } = write;
+  if (guards.length === 0) {
     const response = await sendWrite(request, write, KvService.deleteRange, { key });
     return { deleted: response.deleted, revision: positionOf(response).revision };
   }
-  const txn = { compare: conditions.compares(key), success: [deleteOp(key)] };
+  const txn = guardedTxn(guards, deleteOp(key));
   const response = await sendWrite(request, write, KvService.txn, txn);
-  if (!response.succeeded) throw preconditionFailed();
-  const result = response.responses[0]?.response;
+  const result = guardedResult(guards, response);
   const deleted = result?.$case === 'responseDeleteRange' ? result.responseDeleteRange.deleted : 0;
   return { deleted, revision: positionOf(response).revision };
 }
 
 export async function renewKey(request: ApiRequest): Promise<void> {
   const { key } = KeySelection.ofKey(request.key);
-  const { ifMatch } = new Preconditions(request.message.headers);
-  if (typeof ifMatch !== 'number') {
+  const conditions = new Preconditions(request.message);
+  if (conditions.ifMatch === null || conditions.ifMatch === '*') {
     const text = 'a renewal needs If-Match with the ETag of the PUT that wrote the key';
     throw new ApiError('precondition-required', text);
   }
-  const renewed = await renew(request, key, ifMatch);
+  const renewed = await renew(request, key, (written) => conditions.passes(written));
   if (renewed === null) throw preconditionFailed();
   request.exchange.respond(204, {
-    ETag: entityTag(ifMatch),
+    ETag: entityTag(renewed.modRevision),
     [TTL_HEADER]: renewed.ttl,
     [FENCING_TOKEN_HEADER]: renewed.createRevision,
   });
 }
 
 /**
- * Restarts the TTL of the key that was written at `revision`, or returns null if it is gone. A key that
+ * Restarts the TTL of the key if `isOwn` accepts its revision, and otherwise returns null. A key that
  * replaces it gets another lease, so a paused holder cannot renew the lock of its successor.
  * It continues after a disconnection, so that a holder whose renewals time out keeps its key.
  */
 async function renew(
   { caller }: ApiRequest,
   key: Uint8Array,
-  revision: number,
+  isOwn: (modRevision: number) => boolean,
 ): Promise<(KeyValue & { readonly ttl: number }) | null> {
   const read = async (): Promise<KeyValue | undefined> =>
-    (await caller.call(KvService.range, { key }, UNCANCELABLE)).kvs.find(
-      (one) => one.modRevision === revision,
+    (await caller.call(KvService.range, { key }, UNCANCELABLE)).kvs.find((one) =>
+      isOwn(one.modRevision),
     );
   const entry = await read();
   if (entry === undefined) return null;
   if (entry.lease === 0n) throw new ApiError('no-ttl', 'the key was written without a TTL');
   const { TTL } = await caller.call(LeaseService.leaseKeepAlive, { ID: entry.lease }, UNCANCELABLE);
   // The lease may have expired after the read, and a late attempt of the write may have granted it again.
-  return TTL > 0 && (await read()) !== undefined ? { ...entry, ttl: TTL } : null;
+  return TTL > 0 && (await read())?.modRevision === entry.modRevision
+    ? { ...entry, ttl: TTL }
+    : null;
 }

@@ -22,6 +22,11 @@ export interface Write {
   outcome: number | 'rejected' | 'unknown';
 }
 
+/** A key that is changed only under a lock, and only by the holder with this token. */
+export function fencedKey(lock: string, token: number): string {
+  return `${lock}.fenced/${token}`;
+}
+
 /** The time during which a response has entitled its client to a lock. */
 export interface Hold {
   readonly token: number;
@@ -31,6 +36,8 @@ export interface Hold {
 
 export interface View {
   readonly prefix: string;
+  /** For one level. Each folder is a key with an empty value. */
+  readonly delimiter?: string;
   readonly revision: number;
   readonly keys: ReadonlyMap<string, string>;
 }
@@ -70,6 +77,7 @@ export class History {
 
   check(changes: readonly Change[]): void {
     this.#checkWrites(changes);
+    this.checkFencing(changes);
     const stored = new Set(changes.map(({ value }) => value));
     for (const [key, all] of this.#registers) {
       // An interrupted write that the store has never had would only enlarge the search.
@@ -86,6 +94,17 @@ export class History {
         this.report(2, `the holder with token ${one.token} outlasts the start of ${next.token}`);
     }
     for (const view of this.views) this.#checkView(view, changes);
+  }
+
+  checkFencing(changes: readonly Change[]): void {
+    const created = new Map<string, number>();
+    for (const { key, value, revision } of changes) {
+      const [lock = '', token] = key.split('.fenced/');
+      if (token !== undefined && created.get(lock) !== Number(token))
+        this.report(2, `${key} was changed at ${revision}, after its lock had ended`);
+      if (value === null) created.delete(key);
+      else if (!created.has(key)) created.set(key, revision);
+    }
   }
 
   #checkWrites(changes: readonly Change[]): void {
@@ -105,12 +124,18 @@ export class History {
     }
   }
 
-  #checkView({ prefix, revision, keys }: View, changes: readonly Change[]): void {
+  #checkView({ prefix, delimiter, revision, keys }: View, changes: readonly Change[]): void {
     const state = new Map<string, string>();
     for (const change of changes) {
       if (change.revision > revision || !change.key.startsWith(prefix)) continue;
       if (change.value === null) state.delete(change.key);
       else state.set(change.key, change.value);
+    }
+    for (const key of Array.from(state.keys())) {
+      const [first, ...rest] = delimiter ? key.slice(prefix.length).split(delimiter) : [];
+      if (rest.length === 0) continue;
+      state.delete(key);
+      state.set(prefix + first + delimiter, '');
     }
     const isEqual =
       state.size === keys.size && [...state].every(([key, value]) => keys.get(key) === value);

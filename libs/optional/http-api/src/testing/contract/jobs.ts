@@ -3,7 +3,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import type { Client } from '@conclave/sdk';
 import { KvService } from '@conclave/wire';
-import type { History, Write } from './history.js';
+import { type History, type Write, fencedKey } from './history.js';
 import type { Request } from './http-connection.js';
 import type { Result, ServiceClient } from './service-client.js';
 import { pause } from './site.js';
@@ -25,7 +25,8 @@ function putOf({ key, value }: Write, query = '', headers = {}): Request {
 /** Like `curl -f`, it takes every status below 400 for a success. */
 function settle(write: Write, result: Result, revision = result.etag): void {
   if (isSuccess(result)) write.outcome = revision;
-  else if ([400, 412, 507].includes(result.status)) write.outcome = 'rejected';
+  else if ([400, 412, 507].includes(result.status) || result.code === 'lock-lost')
+    write.outcome = 'rejected';
 }
 
 async function read(client: ServiceClient, history: History, key: string): Promise<Result> {
@@ -106,6 +107,26 @@ export const putCarelessly: Job = async (client, history) => {
   settle(write, await client.once(request));
 };
 
+/** Returns false if the server has reported the loss of the lock. */
+async function writeUnderLock(
+  client: ServiceClient,
+  history: History,
+  token: number,
+): Promise<boolean> {
+  const write = history.newWrite(fencedKey('app/lock', token));
+  const query = `?lock=app/lock@${token}`;
+  const headers = client.random.pick([{}, { 'if-none-match': '"1", "x"' }]);
+  const isDelete = client.random.chance(0.3);
+  const result = await client.write(
+    isDelete
+      ? { method: 'DELETE', path: `/api/keys/${write.key}${query}`, headers }
+      : putOf(write, query, headers),
+  );
+  if (!isDelete) settle(write, result);
+  if (isSuccess(result)) history.seen.add('fenced');
+  return result.code !== 'lock-lost';
+}
+
 export const holdLock: Job = async (client, history) => {
   const write = history.newWrite('app/lock');
   const lock = await client.write(putOf(write, '?ttl=2', CREATE));
@@ -120,12 +141,17 @@ export const holdLock: Job = async (client, history) => {
   };
   history.holds.push(hold);
   const headers = { 'if-match': `"${lock.etag}"` };
-  await pause(client.random.pick([10, 300, 2_600]));
+  for (const pauseMs of [0, client.random.pick([10, 300, 2_600])]) {
+    await pause(pauseMs);
+    if (!(await writeUnderLock(client, history, hold.token)) && performance.now() < hold.toMs)
+      history.report(2, `the holder with token ${hold.token} could not write within its TTL`);
+  }
   const renewal = await client.repeat({ method: 'POST', path: '/api/renew/app/lock', headers });
   if (isSuccess(renewal)) hold.toMs = endOf(renewal);
   if (client.random.chance(0.2)) return;
   hold.toMs = Math.min(hold.toMs, performance.now());
   await client.write({ method: 'DELETE', path: '/api/keys/app/lock', headers });
+  await writeUnderLock(client, history, hold.token);
 };
 
 /** Creates, updates and deletes keys whose leases would outlast the run. */
@@ -159,6 +185,34 @@ export const list: Job = async (client, history) => {
     revision,
     keys: new Map(keys.map(({ key, value }) => [key, value])),
   });
+};
+
+/** Each page may come from another server. */
+export const listLevel: Job = async (client, history) => {
+  const { random } = client;
+  const [prefix, delimiter] = [random.pick(['app/', 'app/odd/']), random.pick(['/', 'd/'])];
+  const query = `prefix=${prefix}&delimiter=${delimiter}&limit=${random.pick([3, 1_000])}`;
+  const keys = new Map<string, string>();
+  let page = {
+    revision: 0,
+    keys: [] as Write[],
+    folders: [] as Write[],
+    next: '' as string | undefined,
+  };
+  while (page.next !== undefined) {
+    const result = await client.repeat({
+      method: 'GET',
+      path: `/api/list?${query}&page=${page.next}`,
+    });
+    if (!isSuccess(result)) return;
+    page = JSON.parse(result.text) as typeof page;
+    for (const { key, value = '' } of [...page.keys, ...page.folders]) {
+      if (keys.has(key)) history.report(1, `a list has ${key} twice`);
+      keys.set(key, value);
+    }
+  }
+  history.seen.add('level');
+  history.views.push({ prefix, delimiter, revision: page.revision, keys });
 };
 
 /** Decodes and splits a stream as Python's `requests` does, and resumes it on any server. */

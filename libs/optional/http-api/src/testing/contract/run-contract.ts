@@ -47,6 +47,7 @@ export async function runContract(
     register,
     register,
     list,
+    jobs.listLevel,
   ];
   mixed.push(...site.rpcClients.map(jobs.useRpc), ...options.extraJobs);
   const following = subscribers.map(({ follow }) => [follow]);
@@ -167,9 +168,13 @@ async function emptyLeases({ admin }: Site): Promise<bigint[]> {
   );
 }
 
-async function changesUpTo({ admin }: Site, last: number): Promise<Change[]> {
+export async function changesUpTo(
+  { admin }: Site,
+  last: number,
+  prefix = 'app/',
+): Promise<Change[]> {
   const changes: Change[] = [];
-  for await (const { events } of admin.requestWatch({ ...prefixRange('app/'), startRevision: 1 })) {
+  for await (const { events } of admin.requestWatch({ ...prefixRange(prefix), startRevision: 1 })) {
     for (const { type, kv } of events) {
       const { key, value, modRevision: revision } = assertDefined(kv, 'an event has a key');
       changes.push({
