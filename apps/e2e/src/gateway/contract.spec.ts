@@ -11,15 +11,20 @@ import { Client } from '@conclave/sdk';
 import { testSeed } from '@conclave/testkit';
 import { isExhaustive, sampledEach } from '@conclave/testkit/exhaustive';
 import { AuthService, Permission, PermissionType, prefixRange } from '@conclave/wire';
+import { History } from '../../../../libs/optional/http-api/src/testing/contract/history.js';
 import { HttpConnections } from '../../../../libs/optional/http-api/src/testing/contract/http-connection.js';
 import type { Job } from '../../../../libs/optional/http-api/src/testing/contract/jobs.js';
-import { runContract } from '../../../../libs/optional/http-api/src/testing/contract/run-contract.js';
+import {
+  changesUpTo,
+  runContract,
+} from '../../../../libs/optional/http-api/src/testing/contract/run-contract.js';
 import {
   type Headers,
   type Site,
   pause,
 } from '../../../../libs/optional/http-api/src/testing/contract/site.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { driverCommand } from '../testing/http-clients/driver-command.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { TestProcess, run, until } from '../testing/process.js';
 
@@ -33,10 +38,13 @@ const basic = (login: string): Headers => ({ authorization: `Basic ${btoa(login)
 let cluster: TestCluster;
 const clients: Client[] = [];
 const services: TestProcess[] = [];
+/** They compete for one lock through the example clients. */
+const holders: TestProcess[] = [];
 
 afterEach(async () => {
   for (const client of clients.splice(0)) client.close();
   for (const one of services.splice(0)) one.kill('SIGTERM');
+  for (const one of holders.splice(0)) one.kill('SIGKILL');
   await cluster?.stop();
 });
 
@@ -71,7 +79,7 @@ async function startCluster(tokens: string): Promise<Client> {
   });
   const admin = sdk(cluster.endpoints, 60_000);
   await admin.request(AuthService.roleAdd, { name: 'app' });
-  for (const prefix of ['app/', 'config/', 'services/', 'counter']) {
+  for (const prefix of ['app/', 'config/', 'services/', 'jobs/', 'counter']) {
     const perm = Permission.create({ permType: PermissionType.READWRITE, ...prefixRange(prefix) });
     await admin.request(AuthService.roleGrantPermission, { name: 'app', perm });
   }
@@ -123,6 +131,11 @@ function siteOf(admin: Client): Site {
         await cluster.ready();
       },
       (random) => changeUsers(site, random),
+      async () => {
+        for (const one of holders) one.kill('SIGSTOP');
+        await pause(3_000);
+        for (const one of holders) one.kill('SIGCONT');
+      },
     ],
     connect(server, isHttp2) {
       const port = Number(new URL(servers[server]?.clientUrl ?? '').port);
@@ -206,6 +219,21 @@ async function startServices(): Promise<void> {
       ([command = '', ...args], i) => new TestProcess(command, [...args, `s${i}`], env),
     ),
   );
+  for (const language of ['python', isExhaustive ? 'go' : 'python']) {
+    const [command, ...args] = await driverCommand(language, cluster.directory);
+    holders.push(new TestProcess(command, [...args, 'compete'], env));
+  }
+}
+
+async function checkHolders(site: Site): Promise<void> {
+  for (const one of holders) {
+    const { length } = one.output;
+    await until('each client gets the lock again', () => one.output.includes('wrote', length));
+  }
+  const { revision } = await site.admin.kv.put('jobs/last', '');
+  const history = new History();
+  history.checkFencing(await changesUpTo(site, revision, 'jobs/'));
+  expect(history.violations).toEqual([]);
 }
 
 async function checkServices(admin: Client): Promise<void> {
@@ -246,5 +274,6 @@ sampledEach<string>(
     path: '/v2/keys',
   });
   expect(v2Keys.filter((key) => !text.includes(`"${key}"`))).toEqual([]);
+  await checkHolders(site);
   await checkServices(site.admin);
 });
