@@ -252,6 +252,7 @@ services:
   check:
     <<: *setup
     profiles: [tools]
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, SETGID, SETUID]
     command:
       [
         sh,
@@ -261,7 +262,7 @@ services:
     environment:
       <<: [*member-environment, *gateway-environment, *discovery-environment]
       NODE_EXTRA_CA_CERTS: ''
-    volumes: ['.:/project:ro', 'member-data:/data:ro', 'member-secrets:/secrets:ro']
+    volumes: ['.:/project:ro', 'member-data:/data:ro', 'member-secrets:/secrets:ro', *backup-key]
 
   # docker compose run --rm conclavectl doctor
   # It runs in this directory, as its owner. Other paths are read-only, because files there would vanish.

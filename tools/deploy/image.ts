@@ -58,6 +58,7 @@ async function checkFilesForEtcd({ name, image }: Deployment): Promise<void> {
   const volume = `${name}-etcd`;
   const layouts = [
     { login: [], run: `-v ${volume}:/etcd ${image} /usr/local/bin/etcd --data-dir /etcd` },
+    { login: [], run: `-v ${volume}:/var/lib/etcd ${image} etcd` },
     {
       login: ['--user=root:example'],
       run: `-v ${volume}:/bitnami/etcd -e ETCD_ROOT_PASSWORD=example ${image}`,

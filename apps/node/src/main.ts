@@ -14,7 +14,6 @@ import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { loadZstd } from '@conclave/storage';
 import { NODE_CATALOGUE } from '@conclave/telemetry';
 import { type NodeConfig, type NodeHooks, planStart, startContext, usage } from '@conclave/node';
-import { loadInImage } from './bitnami-layout.js';
 import { composeEnvironment } from './compose-environment.js';
 import {
   FLAG_GROUPS,
@@ -26,6 +25,7 @@ import {
   runMember,
   startExport,
 } from './features.js';
+import { loadInImage } from './image-layout.js';
 
 /**
  * Set by the bundler to imitate an older build in tests: the highest supported feature number, or

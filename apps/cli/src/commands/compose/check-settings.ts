@@ -3,10 +3,13 @@
  * `setup`, so only a separate command can reject a setting while the servers still run.
  */
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
+import { readBackupKey } from '@conclave/backup';
 import { CHECK_SETTINGS_VARIABLE } from '@conclave/process';
 import type { Environment } from '../../shared/command.js';
+import { SERVER_UID, readIfExists } from './files.js';
 
 /** The member also has flags that begin with `discovery-`. */
 const SHARED_PREFIX = 'CONCLAVE_DISCOVERY_';
@@ -36,4 +39,27 @@ export function checkSettings(environment: Environment, programs: string): strin
     errors.push(`PUBLISH_ADDRESS=${address} is not an address of this host`);
   }
   return errors;
+}
+
+/**
+ * Throws if the member could not use the key that its flag names. Returns a warning if this container may
+ * lack one of the member's mounts.
+ */
+export function checkBackupKey(environment: Environment, project: string): string | null {
+  const mounted = environment['CONCLAVE_BACKUP_KEY_FILE'];
+  const file = mounted || environment['ETCD_BACKUP_KEY_FILE'];
+  // `setUpHost` validates this key, and gives it to the member.
+  if (!file || (file === '/secrets/backup-key' && environment['BACKUP_KEY'])) return null;
+  const advice = 'put the key in this directory, and set BACKUP_KEY to its relative path instead';
+  if (!existsSync(file)) {
+    const hasOverride = /^\s+member:/m.test(readIfExists(join(project, 'compose.override.yml')));
+    if (mounted || hasOverride || environment['COMPOSE_FILE'] || file.startsWith('/backup/')) {
+      return `cannot check the backup key ${file}; the member does not start unless uid ${SERVER_UID} can read it`;
+    }
+    throw new Error(`the backup key ${file} is not in the member's container; ${advice}`);
+  }
+  readBackupKey(file);
+  const asMember = process.getuid?.() === 0 ? { uid: SERVER_UID, gid: SERVER_UID } : {};
+  if (spawnSync('test', ['-r', file], asMember).status !== 1) return null;
+  throw new Error(`the member (uid ${SERVER_UID}) cannot read the backup key ${file}; ${advice}`);
 }

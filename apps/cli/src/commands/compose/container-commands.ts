@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { chownSync, existsSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { mountSource } from '@conclave/process';
 import type { Environment } from '../../shared/command.js';
 import { UsageError, withFileErrors } from '../../shared/subcommand/errors.js';
 import { argumentsMax, rowOf } from '../../shared/subcommand/unused-arguments.js';
@@ -9,9 +10,9 @@ import { certsRotateCa } from '../certs/ca-rotation.js';
 import { withDirectoryLock } from '../certs/directory-lock.js';
 import { readMemberConfig } from '../recover/member-config.js';
 import { runAccess, runRenewal } from './background-services.js';
-import { checkSettings } from './check-settings.js';
+import { checkBackupKey, checkSettings } from './check-settings.js';
 import { writeCredentials } from './credentials.js';
-import { PROJECT_DIRECTORY, SERVER_UID, deployDirectory, mountSource } from './files.js';
+import { PROJECT_DIRECTORY, SERVER_UID, deployDirectory } from './files.js';
 import { connectToHosts } from './host-endpoints.js';
 import { hostVolumes, setUpHost } from './host-setup.js';
 import { STATE_DIRECTORY } from './host-state.js';
@@ -64,9 +65,10 @@ export const composeCheckHost = containerCommand(async ({ environment, out }) =>
   }
   const scratch = mkdtempSync('/tmp/volumes-');
   mkdirSync(join(scratch, 'access'));
-  out.print(
-    `${await setUpHost(environment, PROJECT_DIRECTORY, scratch)}, and its settings are valid`,
-  );
+  const summary = await setUpHost(environment, PROJECT_DIRECTORY, scratch);
+  const keyWarning = checkBackupKey(environment, PROJECT_DIRECTORY);
+  out.print(`${summary}, and its settings are valid`);
+  if (keyWarning !== null) out.print(`warning: ${keyWarning}`);
   if (environment['LOG_DRIVER'] === undefined) {
     out.print(
       'warning: by default, Docker keeps all logs; set LOG_DRIVER=local in .env, or LOG_DRIVER= to keep its setting',

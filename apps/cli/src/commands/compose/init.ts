@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { join, resolve } from 'node:path';
+import { isRemovedWithContainer } from '@conclave/process';
 import {
   makeDirectoryDurablySync,
   renameDurablySync,
@@ -12,7 +13,7 @@ import { readFlags } from '../../shared/flags/parse-flags.js';
 import { UsageError, orUsageError, withFileErrors } from '../../shared/subcommand/errors.js';
 import { initCertificates, validateHost } from '../certs/certificate-directory.js';
 import { COMPOSE_INIT } from './flags.js';
-import { deployDirectory, isRemovedWithContainer, newSecret } from './files.js';
+import { deployDirectory, newSecret } from './files.js';
 
 const HOST_COUNT = 3;
 const CERTIFICATE_DAYS = 365;

@@ -2,9 +2,9 @@
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
+import { mountSource } from '@conclave/process';
 import { composeEnvironment as gatewayEnvironment } from '../../../../gateway/src/compose-environment.js';
 import { composeEnvironment } from '../../../../node/src/compose-environment.js';
-import { mountSource } from './files.js';
 import { beginStage } from './stack-certs.js';
 import { setUpStack } from './stack-setup.js';
 

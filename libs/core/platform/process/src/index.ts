@@ -111,3 +111,4 @@ export {
 } from './telemetry-export.js';
 export { exitImmediately } from './c-library.js';
 export { notifyStatus, statusProbe } from './service-manager.js';
+export { isRemovedWithContainer, mountSource } from './mounts.js';
