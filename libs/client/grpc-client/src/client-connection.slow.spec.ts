@@ -394,6 +394,16 @@ test('detects an HTTP/1.1 server', async () => {
   );
 });
 
+test('reports why the server has rejected its certificate', async () => {
+  const pending = unary();
+  await nextIteration();
+  const headers = 'HTTP/1.1 403 Forbidden\r\nConnection: close\r\n\r\n';
+  server.socket.receive(Buffer.from(`${headers}certificate serial 1f revoked\n`));
+  expect(pending.end).toBe(
+    '14 unsent: the server at http://model rejected the connection: certificate serial 1f revoked',
+  );
+});
+
 test('fails only the call whose stream exceeds its window', async () => {
   server = new ModelServer({ windowBytes: 100_000 });
   const [greedy, other] = [unary(), unary()];

@@ -59,6 +59,8 @@ const PENDING_CONTROL_FRAMES_MAX = 10_000;
 const PING = new Uint8Array(8);
 /** OpenSSL's errors for a server that responds to a ClientHello in plaintext. */
 const PLAINTEXT_RESPONSE = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
+/** A server rejects a revoked or disallowed certificate with this response, in a single TLS record. */
+const FORBIDDEN = /^HTTP\/1\.1 403 .*?\r\n\r\n([ -~]{1,300})/s;
 
 export class Http2ClientConnection implements ClientStreamOwner, ClientConnectionEvents, Pinger {
   readonly deadlines: DeadlineWheel;
@@ -93,7 +95,9 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
     socket.once(options.isSecure ? 'secureConnect' : 'connect', () => this.#sendPreface());
     socket.on('data', (chunk: Buffer) => {
       this.#keepalive.onReceived();
-      this.#parser.push(chunk);
+      const reason = this.#state === 'greeting' && FORBIDDEN.exec(chunk.toString('latin1'))?.[1];
+      if (reason) this.close(`the server at ${options.url} rejected the connection: ${reason}`);
+      else this.#parser.push(chunk);
     });
     // Deferred, so that a large request does not block the event loop.
     socket.on('drain', () => setImmediate(() => this.markDirty()));
