@@ -1,4 +1,6 @@
 // A client of Conclave's plain HTTP API. It needs only the standard library, and is safe for concurrent use.
+// It shares your program's package, where even an import conflicts with a function of the same name. The
+// prefix "conclave" avoids such conflicts.
 package main
 
 import (
@@ -9,24 +11,22 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"log"
 	"maps"
-	mathrand "math/rand"
+	conclaverand "math/rand"
 	"net/http"
 	"net/url"
 	"os"
-	"slices"
-	"strconv"
+	conclaveslices "slices"
 	"strings"
-	"sync"
+	conclavesync "sync"
 	"sync/atomic"
 	"time"
 )
 
-const firstDelay = 250 * time.Millisecond
+const conclaveFirstDelay = 250 * time.Millisecond
 
 type Headers = map[string]string
 
@@ -96,7 +96,7 @@ func (c *Client) readLogin() (string, error) {
 		return os.Getenv("LOGIN"), nil
 	}
 	login, err := os.ReadFile(file)
-	if err == nil && !slices.Contains(login, ':') {
+	if err == nil && !conclaveslices.Contains(login, ':') {
 		err = fmt.Errorf("%s must contain USER:PASSWORD", file)
 	}
 	return strings.TrimRight(string(login), "\r\n"), err
@@ -152,15 +152,20 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 	return result
 }
 
-// backOff sleeps for a random time, so that clients do not retry together, and returns the next limit.
-func backOff(limit time.Duration) time.Duration {
-	time.Sleep(limit/2 + time.Duration(mathrand.Int63n(int64(limit/2))))
-	return min(2*limit, 2*time.Second)
+// conclaveBackOff sleeps for a random time, so that clients do not retry together, and returns the next limit.
+func conclaveBackOff(limit, ttl time.Duration) time.Duration {
+	limit = min(limit, ttl/10, 2*time.Second)
+	time.Sleep(limit/2 + time.Duration(conclaverand.Int63n(int64(limit/2))))
+	return 2 * limit
 }
 
 // Send repeats a request until it has a final status, for at most a minute.
 func (c *Client) Send(ctx context.Context, method, route, body string, headers Headers) Response {
-	return c.sendWithin(ctx, time.Hour, 0, method, route, body, headers)
+	ttl := time.Hour
+	if strings.HasPrefix(route, "renew") {
+		ttl = 4 * time.Second // The key's TTL is unknown, and may be short.
+	}
+	return c.sendWithin(ctx, ttl, 0, method, route, body, headers)
 }
 
 // sendWithin tries all endpoints within half of ttl, in case some are frozen. Each further round waits twice
@@ -168,7 +173,7 @@ func (c *Client) Send(ctx context.Context, method, route, body string, headers H
 func (c *Client) sendWithin(ctx context.Context, ttl, wait time.Duration, method, route, body string, headers Headers) Response {
 	count := max(2, len(c.endpoints))
 	timeout := min(ttl/2/time.Duration(count), 10*time.Second)
-	for start, attempt, delay := time.Now(), 1, firstDelay; ; attempt++ {
+	for start, attempt, delay := time.Now(), 1, conclaveFirstDelay; ; attempt++ {
 		limited, cancel := context.WithTimeout(ctx, timeout+wait)
 		response := c.attempt(limited, method, route, body, headers, nil)
 		cancel()
@@ -180,7 +185,7 @@ func (c *Client) sendWithin(ctx context.Context, ttl, wait time.Duration, method
 		} else if attempt%count == 0 {
 			timeout = min(2*timeout, 10*time.Second)
 		}
-		delay = backOff(delay)
+		delay = conclaveBackOff(delay, ttl)
 	}
 }
 
@@ -248,7 +253,7 @@ func (c *Client) listWithin(ctx context.Context, ttl time.Duration, prefix, deli
 			entries = append(entries, ConclaveEntry{one.Key + string(one.KeyBase64), one.Value + string(one.ValueBase64), one.Revision})
 		}
 		if response.OK() && page.Next == "" {
-			slices.SortFunc(entries, func(a, b ConclaveEntry) int { return cmp.Compare(a.Key, b.Key) })
+			conclaveslices.SortFunc(entries, func(a, b ConclaveEntry) int { return cmp.Compare(a.Key, b.Key) })
 			return entries, response
 		}
 		query.Set("page", page.Next)
@@ -275,7 +280,7 @@ func (c *Client) keepKey(ctx context.Context, key, value, etag string, ttl, inte
 		}
 	}
 	if etag != "" {
-		c.removeKey(key, etag)
+		c.removeKey(key, etag, ttl)
 	}
 }
 
@@ -287,15 +292,16 @@ func (c *Client) renewKey(ctx context.Context, key, etag string, ttl time.Durati
 	return c.sendWithin(ctx, ttl, 0, "POST", "renew?key="+url.QueryEscape(key), "", Headers{"If-Match": etag})
 }
 
-// removeKey gives up after 5 seconds. The key then expires.
-func (c *Client) removeKey(key, etag string) {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+// removeKey gives up after 5 to 60 seconds. The key then remains for its TTL, so a longer TTL gets more time.
+func (c *Client) removeKey(key, etag string, ttl time.Duration) {
+	limit := min(max(ttl/6, 5*time.Second), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	c.sendWithin(ctx, 5*time.Second, 0, "DELETE", "keys?key="+url.QueryEscape(key), "", Headers{"If-Match": etag})
+	c.sendWithin(ctx, limit, 0, "DELETE", "keys?key="+url.QueryEscape(key), "", Headers{"If-Match": etag})
 }
 
 // ErrConclaveLockLost is the error of a write that was not applied because its lock is no longer held.
-var ErrConclaveLockLost = errors.New("the lock was lost or released")
+var ErrConclaveLockLost = fmt.Errorf("the lock was lost or released")
 
 // ConclaveLock is a lock from RunLocked. Its writes are applied only while it is held.
 type ConclaveLock struct {
@@ -339,17 +345,18 @@ func (c *Client) RunLocked(ctx context.Context, key string, ttl time.Duration, w
 	if ttl < time.Second || ttl%time.Second != 0 {
 		return fmt.Errorf("ttl must be a positive number of whole seconds, got %v", ttl)
 	}
-	var ticket sync.WaitGroup
+	var ticket conclavesync.WaitGroup
 	defer ticket.Wait()
 	created, err := c.acquireKey(ctx, key, ttl, &ticket)
 	if err != nil {
 		return fmt.Errorf("cannot acquire the lock %s: %w", key, err)
 	}
-	defer c.removeKey(key, created.ETag)
+	defer c.removeKey(key, created.ETag, ttl)
 	// The renewals outlast ctx, because work may still be running.
 	held, endHold := context.WithCancel(context.Background())
 	ctx, cancel := context.WithCancelCause(ctx)
-	token, _ := strconv.ParseInt(strings.Trim(created.ETag, `W/"`), 10, 64)
+	var token int64
+	fmt.Sscan(strings.Trim(created.ETag, `W/"`), &token)
 	lock := &ConclaveLock{key, token, c, held, func() { endHold(); cancel(ErrConclaveLockLost) }}
 	defer lock.lose()
 	go lock.renew(created, ttl)
@@ -374,15 +381,15 @@ func (l *ConclaveLock) renew(created Response, ttl time.Duration) {
 
 // acquireKey creates the key, which alone grants the lock. Each waiter also has a ticket, and waits for the
 // previous one, so that a release wakes a single waiter. keeper is done when the ticket has been deleted.
-func (c *Client) acquireKey(ctx context.Context, key string, ttl time.Duration, keeper *sync.WaitGroup) (Response, error) {
+func (c *Client) acquireKey(ctx context.Context, key string, ttl time.Duration, keeper *conclavesync.WaitGroup) (Response, error) {
 	ctx, leave := context.WithCancel(ctx)
 	defer leave()
 	random := make([]byte, 16)
 	rand.Read(random)
 	ticket, isQueued, wait := fmt.Sprintf("%s.queue/%x", key, random), false, min(ttl, 30*time.Second)
-	for delay := firstDelay; ctx.Err() == nil; {
+	for delay := conclaveFirstDelay; ctx.Err() == nil; {
 		entries, last := c.listWithin(ctx, ttl, key+".queue/", "")
-		slices.SortFunc(entries, func(a, b ConclaveEntry) int { return cmp.Compare(a.Revision, b.Revision) })
+		conclaveslices.SortFunc(entries, func(a, b ConclaveEntry) int { return cmp.Compare(a.Revision, b.Revision) })
 		previous := key
 		for i := 0; i < len(entries) && entries[i].Key != ticket; i++ {
 			previous = entries[i].Key
@@ -408,7 +415,7 @@ func (c *Client) acquireKey(ctx context.Context, key string, ttl time.Duration, 
 			last = c.sendWithin(ctx, ttl, wait, "GET", fmt.Sprintf("%s&wait=%d", route, wait/time.Second), "", Headers{"If-None-Match": last.ETag})
 		}
 		if last.temporary() || last.Status == 409 {
-			delay = backOff(delay)
+			delay = conclaveBackOff(delay, ttl)
 		} else if !last.OK() && last.Status != 412 && last.Code != "key-not-found" {
 			return last, last.err()
 		}
@@ -431,7 +438,7 @@ func (c *Client) FollowWithStaleness(prefix string, changed func(map[string]stri
 			onStale(value)
 		}
 	}
-	for delay := firstDelay; ; delay = backOff(delay) {
+	for delay := conclaveFirstDelay; ; delay = conclaveBackOff(delay, time.Hour) {
 		// Heartbeats arrive every 10 seconds, so a longer silence is a dead connection.
 		ctx, cancel := context.WithCancel(context.Background())
 		silence := time.AfterFunc(25*time.Second, cancel)
@@ -458,7 +465,7 @@ func (c *Client) FollowWithStaleness(prefix string, changed func(map[string]stri
 				case "delete":
 					delete(draft, key)
 				case "sync": // Only now is the draft a state that the store has had.
-					delay = firstDelay
+					delay = conclaveFirstDelay
 					changed(maps.Clone(draft))
 					setStale(false)
 				case "heartbeat":

@@ -74,7 +74,8 @@ class Client:
 
     def renew(self, key, etag):
         """Restarts the TTL. Returns False if the key has expired or was replaced."""
-        return self._renew(key, etag).status == 204
+        # The TTL is unknown, and may be short. Short attempts are useful only if there is time for more.
+        return self._renew(key, etag, ttl=4 if self._retry_seconds >= 10 else math.inf).status == 204
 
     def follow(self, prefix, on_stale=lambda is_stale: None):
         """Yields a dict of all keys with the prefix, and again after each change. It outlasts outages, and
@@ -123,7 +124,7 @@ class Client:
             with ExitStack() as queued:
                 created = self._acquire(key, value, ttl, math.inf if timeout is None else time.monotonic() + timeout, queued)
                 lock, etag = Lock(self, key, int(created.headers["Conclave-Fencing-Token"])), created.headers["ETag"]
-                held.callback(self._remove, key, etag)
+                held.callback(self._remove, key, etag, ttl)
                 held.callback(lock.lost.set)
                 threading.Thread(target=self._hold, args=(lock, etag, ttl, created.sent), daemon=True).start()
             yield lock
@@ -132,7 +133,7 @@ class Client:
         """Only the creation of the key grants the lock. Each waiter also has a ticket, and waits for the
         previous one, so that a release wakes a single waiter."""
         queue, name = _bytes(key) + b".queue/", uuid.uuid4().hex.encode()
-        ticket, is_queued, delays, limits = queue + name, False, _delays(), {"ttl": ttl, "until": until}
+        ticket, is_queued, delays, limits = queue + name, False, _delays(ttl), {"ttl": ttl, "until": until}
         while True:
             try:
                 entries = sorted(self._list({"prefix": queue}, **limits), key=lambda entry: entry["revision"])
@@ -189,7 +190,7 @@ class Client:
                     log.warning("cannot register: %s", error)
                     delay = 1
             if etag:
-                self._remove(key, etag)
+                self._remove(key, etag, ttl)
 
         thread = threading.Thread(target=keep, args=(etag,), daemon=True)
         thread.start()
@@ -202,9 +203,11 @@ class Client:
     def _renew(self, key, etag, **limits):
         return self._send("POST", "renew", {"key": key}, {"If-Match": etag}, **limits)
 
-    def _remove(self, key, etag):
-        with suppress(Error):  # The key then expires.
-            self._send("DELETE", "keys", {"key": key}, {"If-Match": etag}, ttl=5, until=time.monotonic() + 5)
+    def _remove(self, key, etag, ttl):
+        """After a failure, the key remains for its TTL, so a longer TTL gets more time."""
+        limit = min(max(ttl / 6, 5), 60)
+        with suppress(Error):
+            self._send("DELETE", "keys", {"key": key}, {"If-Match": etag}, ttl=limit, until=time.monotonic() + limit)
 
     def _list(self, query, **limits):
         for is_last in (False, False, True):
@@ -247,7 +250,7 @@ class Client:
         long, in case all are slow."""
         until, count = until or time.monotonic() + self._retry_seconds, max(2, len(self._endpoints))
         timeout = min(ttl / 2 / count, 10)
-        for attempt, delay in enumerate(_delays(), 1):
+        for attempt, delay in enumerate(_delays(ttl), 1):
             sent = time.monotonic()
             try:
                 with self._open(method, route, query, headers, body, timeout + query.get("wait", 0)) as response:
@@ -302,12 +305,13 @@ class Client:
         return {"Authorization": f"Basic {base64.b64encode(login).decode()}"} if login else {}
 
 
-def _delays():
+def _delays(ttl=math.inf):
     """Yields growing delays in seconds. They are random, so that clients do not retry together."""
     limit = 0.25
     while True:
+        limit = min(limit, ttl / 10, 2)
         yield random.uniform(limit / 2, limit)
-        limit = min(2 * limit, 2)
+        limit *= 2
 
 
 def _tls_context(settings):

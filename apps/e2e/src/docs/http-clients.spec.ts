@@ -1,7 +1,7 @@
 /** The locks, lists, failover and logins of the clients in `examples/http`. `ALL=1` adds Go. */
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
-import { type ServerResponse, createServer, request } from 'node:http';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
@@ -9,6 +9,7 @@ import { Client, prefix } from '@conclave/sdk';
 import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { driverCommand } from '../testing/http-clients/driver-command.js';
+import { REPO_ROOT } from '../testing/paths.js';
 import { TestProcess, until } from '../testing/process.js';
 
 jest.setTimeout(900_000);
@@ -24,12 +25,19 @@ let driver: TestProcess;
 let frozen: string[];
 /** The status and the URL of each response. */
 let responses: string[];
-const waiting = new Set<ServerResponse>();
+/** The proxy responds with 503 to the requests that this function selects. */
+let isRejected: (line: string) => boolean;
+/** When each request has arrived. */
+let arrivalsMs: number[];
+/** The keys for whose change a request has waited. */
+const awaited = new Set<string | null>();
 
 const proxy = createServer((incoming, outgoing) => {
   const { method, headers, url = '' } = incoming;
+  arrivalsMs.push(performance.now());
+  if (isRejected(`${method} ${url}`)) return void outgoing.writeHead(503).end();
   if (frozen.includes(url.charAt(1))) return;
-  if (url.includes('wait=')) waiting.add(outgoing);
+  if (url.includes('wait=')) awaited.add(new URLSearchParams(url.split('?')[1]).get('key'));
   const sent = request(
     cluster.members[0]!.clientUrl + url.slice(2),
     { method, headers },
@@ -38,7 +46,7 @@ const proxy = createServer((incoming, outgoing) => {
       pipeline(response, outgoing.writeHead(response.statusCode!, response.headers), () => {});
     },
   );
-  outgoing.on('close', () => waiting.delete(outgoing) && sent.destroy());
+  outgoing.on('close', () => url.includes('wait=') && sent.destroy());
   incoming.pipe(sent).on('error', () => outgoing.destroy());
 });
 
@@ -61,7 +69,9 @@ beforeAll(async () => {
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
 });
 beforeEach(async () => {
-  [frozen, responses] = [[], []];
+  [frozen, responses, arrivalsMs] = [[], [], []];
+  isRejected = () => false;
+  awaited.clear();
   writeFileSync(loginFile(), 'root:secret\n');
   await admin.kv.delete(prefix(''));
 });
@@ -70,6 +80,16 @@ afterAll(async () => {
   proxy.close().closeAllConnections();
   admin?.close();
   await cluster?.stop();
+});
+
+test('the Go client takes no further names from the package of a program', () => {
+  const source = readFileSync(join(REPO_ROOT, 'examples/http/conclave.go'), 'utf8');
+  const declaration = /^(?:func|type|var|const) (\w+|\($)|^\t(\w+) "\S+"$|^\t"(?:\S+\/)?(\w+)"$/gm;
+  const names = [...source.matchAll(declaration)].map((match) => match.slice(1).join(''));
+  expect(names.filter((name) => !/conclave/i.test(name)).join(' ')).toBe(
+    'bufio cmp context rand tls x509 json fmt io log maps http url os strings atomic time ' +
+      'Headers Response Client NewClient',
+  );
 });
 
 describe.each(LANGUAGES)('in %s', (language) => {
@@ -103,7 +123,7 @@ describe.each(LANGUAGES)('in %s', (language) => {
     await admin.kv.put('jobs/count', '');
     await admin.kv.put('jobs/lock', 'a holder without a ticket');
     start('queue');
-    await until('all wait', () => waiting.size === WAITERS, 120_000);
+    await until('each waits for a different key', () => awaited.size >= WAITERS, 300_000);
     await admin.kv.delete('jobs/lock');
     await driver.ended;
     const { entries } = await admin.kv.list(prefix('jobs/'));
@@ -132,6 +152,32 @@ describe.each(LANGUAGES)('in %s', (language) => {
     await expectRenewals();
     frozen = ['a', 'b'];
     await printed('lost');
+  });
+
+  test('a renewal by the program leaves a frozen endpoint early', async () => {
+    frozen = ['a'];
+    await start('renew').ended;
+    expect(driver.output).toContain('renewed false\n');
+    expect(arrivalsMs[1]! - arrivalsMs[0]!).toBeLessThan(8_000);
+  });
+
+  test('the delay between attempts stays well below a short TTL', async () => {
+    isRejected = () => true;
+    start('compete');
+    await until('the delay has stopped growing', () => arrivalsMs.length >= 12);
+    // Without the limit, each of these delays is at least a second.
+    const delaysMs = arrivalsMs.slice(6).map((atMs, i) => atMs - arrivalsMs[i + 5]!);
+    expect(Math.min(...delaysMs)).toBeLessThan(800);
+  });
+
+  test('the release of a lock with a long TTL outlasts a short outage', async () => {
+    let endMs: number | undefined;
+    isRejected = (line) =>
+      line.startsWith('DELETE') &&
+      count(/^201/) > 0 &&
+      performance.now() < (endMs ??= performance.now() + 6_000);
+    await start('release').ended;
+    expect([endMs, await admin.kv.get('jobs/lock')]).toEqual([expect.any(Number), null]);
   });
 
   test('a service outlasts a late password and a change of its user', async () => {

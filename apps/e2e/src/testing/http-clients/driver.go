@@ -66,6 +66,14 @@ func lose() {
 	}))
 }
 
+func renew() {
+	fmt.Println("renewed", client.Send(background, "POST", "renew/"+lockKey, "", Headers{"If-Match": "1"}).OK())
+}
+
+func release() {
+	check(client.RunLocked(background, lockKey, 600*time.Second, func(context.Context, *ConclaveLock) error { return nil }))
+}
+
 func level() {
 	entries, err := client.ListKeys(background, "jobs/", "/")
 	check(err)
@@ -91,5 +99,5 @@ func serve() {
 }
 
 func main() {
-	map[string]func(){"compete": compete, "queue": queue, "lose": lose, "level": level, "serve": serve}[os.Args[1]]()
+	map[string]func(){"compete": compete, "queue": queue, "lose": lose, "renew": renew, "release": release, "level": level, "serve": serve}[os.Args[1]]()
 }

@@ -44,6 +44,15 @@ def lose():
             report(f"rejected {lock.lost.is_set()}".lower())
 
 
+def renew():
+    report(f"renewed {client.renew(LOCK, '1')}".lower())
+
+
+def release():
+    with client.lock(LOCK, ttl=600):
+        pass
+
+
 def level():
     for key, value in client.list("jobs/", "/").items():
         report(f"{key} {'folder' if value is None else len(value)}")
