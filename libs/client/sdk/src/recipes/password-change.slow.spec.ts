@@ -49,6 +49,15 @@ test('the leader and a waiting candidate outlast a password that comes late', as
   expect(await Promise.all(runs)).toEqual(['a', 'b']);
 });
 
+test('an error that escapes from the work of a leader is reported, also for a late password', async () => {
+  const client = connect(() => ({ name: 'app', password: 'old' }));
+  const run = client.election('office').runAsLeader('a', async () => {
+    await root.auth.setPassword('app', 'new');
+    await client.kv.put('k', '');
+  });
+  await expect(run).rejects.toMatchObject({ code: 'unauthenticated' });
+});
+
 test('a lock and a watch survive the change to another user', async () => {
   let name = 'app';
   const client = connect(() => ({ name, password: 'old' }));
