@@ -75,7 +75,11 @@ describe.each(SERVERS)('on a %s', (server) => {
       ['DELETE', { 'if-match': '3' }, '204'],
       ['DELETE', { 'if-match': '3' }, '412 precondition-failed'],
       ['PUT', { 'if-match': '"0"' }, '412 precondition-failed'],
-      ['PUT', { 'if-none-match': '"0", "x"' }, '204'],
+      ['PUT', { 'if-none-match': '"3", W/"4"' }, '204'],
+      ['PUT', { 'if-none-match': '""' }, '400 invalid-request'],
+      ['PUT', { 'if-none-match': '"0"' }, '400 invalid-request'],
+      ['PUT', { 'if-none-match': '"4", "5-gzip"' }, '400 invalid-request'],
+      ['DELETE', { 'if-none-match': '"5-gzip"' }, '400 invalid-request'],
       ['GET', { 'if-none-match': '""' }, '200'],
       ['GET', { 'if-none-match': '' }, '200'],
       ['GET', { 'if-none-match': '"05", "4,5,6"' }, '200'],
@@ -153,6 +157,7 @@ describe.each(SERVERS)('on a %s', (server) => {
     const owner = { 'if-match': headers.etag ?? '' };
     expect(await bench.outcome('POST /api/renew?key=service', owner)).toBe('204');
     expect(deadline()).toBeGreaterThan(before + 8);
+    expect(await bench.outcome('POST /api/renew/service', { ...owner, ...CREATE })).toBe('204');
     expect([store.revision, leases.ids()]).toEqual([2, [id]]);
     for (const unproven of [{}, { 'if-match': '*' }]) {
       const outcome = await bench.outcome('POST /api/renew/service', unproven);

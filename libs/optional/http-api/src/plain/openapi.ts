@@ -2,7 +2,7 @@
 import { ERROR_STATUS, type ErrorCode } from './api-error.js';
 import { EVENT_ID_HEADER, FENCING_TOKEN_HEADER, TTL_HEADER } from './api-request.js';
 import { PAGE_KEYS_MAX, TTL_SECONDS_MAX, WAIT_SECONDS_MAX } from './plain-limits.js';
-import { TAGS_PATTERN } from './preconditions.js';
+import { REVISIONS_PATTERN, TAGS_PATTERN } from './preconditions.js';
 import { PAGE_TOKEN_PATTERN } from './read-routes.js';
 import { LOCK_PATTERN } from './write-routes.js';
 
@@ -130,6 +130,7 @@ function errorResponses(...own: ErrorCode[]): object {
 /** `suffix` distinguishes the operations of the two ways to give a key. */
 function keyOperations(key: object, suffix: string): object {
   const { wait, after, ttl, lock, ifMatch, ifNoneMatch, writeId } = PARAMETERS;
+  const ifNoneMatchOfWrite = { ...ifNoneMatch, schema: matching(REVISIONS_PATTERN.source) };
   const headers = { ...HEADERS.etag, ...HEADERS.token, ...HEADERS.eventId };
   const read = {
     parameters: [key, wait, after, ifMatch, ifNoneMatch],
@@ -154,7 +155,7 @@ function keyOperations(key: object, suffix: string): object {
     put: {
       operationId: `put${suffix}`,
       summary: 'Write a key',
-      parameters: [key, ttl, lock, ifMatch, ifNoneMatch, writeId],
+      parameters: [key, ttl, lock, ifMatch, ifNoneMatchOfWrite, writeId],
       requestBody: { content: VALUE },
       responses: {
         201: {
@@ -174,7 +175,7 @@ function keyOperations(key: object, suffix: string): object {
     delete: {
       operationId: `delete${suffix}`,
       summary: 'Delete a key',
-      parameters: [key, lock, ifMatch, ifNoneMatch, writeId],
+      parameters: [key, lock, ifMatch, ifNoneMatchOfWrite, writeId],
       responses: {
         204: { description: 'The key was deleted.' },
         ...errorResponses(...WRITE_ERRORS, 'key-not-found'),

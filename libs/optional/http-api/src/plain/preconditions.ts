@@ -11,11 +11,15 @@ import { ENTITY_TAGS_MAX } from './plain-limits.js';
  */
 const TAG = /(?:W\/)?"(?:[!#-)+-~\x80-\xff]?|[!#-~\x80-\xff]{2,})"|[1-9][0-9]{0,14}/g;
 const OWN_TAG = /^(?:W\/)?"?([1-9][0-9]{0,14})"?$/;
-const MORE_TAGS = String.raw`(?:[ \t]*,[ \t,]*(?:${TAG.source})){0,${ENTITY_TAGS_MAX - 1}}`;
+export const TAGS_PATTERN = listPattern(TAG);
+/** For `If-None-Match` in a write, where a tag that matches no key would protect nothing. */
+export const REVISIONS_PATTERN = listPattern(/(?:W\/)?"[1-9][0-9]{0,14}"|[1-9][0-9]{0,14}/);
+
 /** A list may have empty elements (RFC 9110, section 5.6.1.2). */
-export const TAGS_PATTERN = new RegExp(
-  String.raw`^(?:\*|(?:,[ \t,]*)?(?:${TAG.source})${MORE_TAGS}(?:[ \t,]*,)?)$`,
-);
+function listPattern({ source }: RegExp): RegExp {
+  const more = String.raw`(?:[ \t]*,[ \t,]*(?:${source})){0,${ENTITY_TAGS_MAX - 1}}`;
+  return new RegExp(String.raw`^(?:\*|(?:,[ \t,]*)?(?:${source})${more}(?:[ \t,]*,)?)$`);
+}
 
 /** A list omits the tags that are not revisions, because they match no key. */
 type Tags = readonly number[] | '*' | null;
@@ -77,8 +81,9 @@ export class Preconditions {
 function parseTags(name: string, text: string | undefined, isRead: boolean): Tags {
   if (text === undefined) return null;
   if (text === '*') return text;
+  const pattern = name === 'If-None-Match' && !isRead ? REVISIONS_PATTERN : TAGS_PATTERN;
   // An empty list is valid, but in a write it is probably an unset variable.
-  if (!TAGS_PATTERN.test(text) && !(isRead && text === ''))
+  if (!pattern.test(text) && !(isRead && text === ''))
     throw invalidValue(name, `* or 1 to ${ENTITY_TAGS_MAX} ETags, such as "12", "15"`, text);
   return (text.match(TAG) ?? []).flatMap((tag) => OWN_TAG.exec(tag)?.[1] ?? []).map(Number);
 }

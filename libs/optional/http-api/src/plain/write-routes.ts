@@ -250,7 +250,7 @@ export async function renewKey(request: ApiRequest): Promise<void> {
     const text = 'a renewal needs If-Match with the ETag of the PUT that wrote the key';
     throw new ApiError('precondition-required', text);
   }
-  const renewed = await renew(request, key, (written) => conditions.passes(written));
+  const renewed = await renew(request, key, (written) => conditions.passesIfMatch(written));
   if (renewed === null) throw preconditionFailed();
   request.exchange.respond(204, {
     ETag: entityTag(renewed.modRevision),

@@ -115,7 +115,7 @@ async function writeUnderLock(
 ): Promise<boolean> {
   const write = history.newWrite(fencedKey('app/lock', token));
   const query = `?lock=app/lock@${token}`;
-  const headers = client.random.pick([{}, { 'if-none-match': '"1", "x"' }]);
+  const headers = client.random.pick([{}, { 'if-none-match': '"1", W/"1"' }]);
   const isDelete = client.random.chance(0.3);
   const result = await client.write(
     isDelete
