@@ -11,23 +11,17 @@ beforeEach(() => {
 function run(ms: number, accepted: number, unanswered: number): void {
   for (const endMs = nowMs + ms; nowMs < endMs;) {
     backlog.unanswered += unanswered;
-    backlog.batchEnded(accepted, (nowMs += 50));
+    backlog.batchEnded(accepted, accepted === 16, (nowMs += 50));
   }
 }
 
 test('a standing queue of departed clients is shortened, discarded once, and restored afterward', () => {
   run(400, 16, 16);
-  expect([size, backlog.isDiscarding]).toEqual([3, true]);
-  run(10_000, 4, 1);
-  expect([size, backlog.isDiscarding, backlog.isDropping]).toEqual([3, false, true]);
-  for (let i = 0; i < 7; i++) backlog.poll((nowMs += 500));
+  expect([size, backlog.isDiscarding]).toEqual([128, true]);
+  run(10_000, 16, 16);
+  expect([size, backlog.isDiscarding]).toEqual([128, false]);
+  run(2_400, 0, 0);
   expect([size, backlog.isShort]).toEqual([BACKLOG_MAX, false]);
-});
-
-test('a short queue grows if its clients are served', () => {
-  run(400, 16, 16);
-  for (let i = 0; i < 200; i++) run(50, Math.min(16, size + 1), 0);
-  expect(size).toBeGreaterThan(16);
 });
 
 test.each([

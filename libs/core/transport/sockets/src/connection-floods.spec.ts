@@ -17,9 +17,9 @@ test('a flood is reported with its busiest client, until it has ended', () => {
   };
   const server = { _handle: { listen: (size: number) => (backlog = size) } };
   const floods = new ConnectionFloods(server as unknown as Server, probe);
-  for (let ms = 0; ms < 3_000; ms += 50) {
-    for (let i = Math.min(15, backlog); i >= 0; i--) {
-      const remoteAddress = i === 0 ? '10.0.0.1' : '::ffff:10.0.0.7';
+  for (let ms = 0; ms < 4_000; ms += 50) {
+    for (let i = 0; i < 16; i++) {
+      const remoteAddress = i < 4 ? '10.0.0.1' : '::ffff:10.0.0.7';
       const socket = Object.assign(new EventEmitter(), {
         remoteAddress,
         bytesRead: 1,
@@ -38,7 +38,7 @@ test('a flood is reported with its busiest client, until it has ended', () => {
   expect(log.mock.calls).toEqual([
     ['warn', 'server is overloaded; dropped new connections', fields],
   ]);
-  expect([backlog, overloaded]).toEqual([3, 1]);
+  expect([backlog, overloaded]).toEqual([128, 1]);
   jest.advanceTimersByTime(6_000);
   expect([backlog, overloaded, jest.getTimerCount()]).toEqual([BACKLOG_MAX, 0, 0]);
 });

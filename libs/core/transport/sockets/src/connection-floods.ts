@@ -1,7 +1,7 @@
 /** Applies `AcceptBacklog` to a listening socket, and reports a flood with its busiest client. */
 import type { Server, Socket } from 'node:net';
 import { OverloadReport, type Probe } from '@conclave/base';
-import { AcceptBacklog } from './accept-backlog.js';
+import { ACCEPTS_PER_ITERATION, AcceptBacklog } from './accept-backlog.js';
 import { remoteIp } from './peer-identity.js';
 
 /** The interval of reports. A short queue also grows again at this interval if no connections arrive. */
@@ -16,6 +16,8 @@ export class ConnectionFloods {
   /** The connections of each address since the last poll. They are a sample of those that were dropped. */
   readonly #counts = new Map<string, number>();
   #batch = 0;
+  /** No connection has arrived since the last poll. */
+  #isIdle = false;
   #poller: NodeJS.Timeout | undefined;
 
   constructor(server: NativeServer, probe: Probe) {
@@ -32,6 +34,7 @@ export class ConnectionFloods {
   /** Records a new connection, and returns false if it must be closed. */
   admit(socket: Socket): boolean {
     if (this.#batch++ === 0) setImmediate(() => this.#endBatch());
+    this.#isIdle = false;
     if (this.#backlog.isDiscarding) return false;
     socket.on('close', this.#onClose);
     const address = this.#backlog.isDropping ? remoteIp(socket) : undefined;
@@ -40,13 +43,14 @@ export class ConnectionFloods {
   }
 
   #endBatch(): void {
-    this.#backlog.batchEnded(this.#batch, performance.now());
+    this.#backlog.batchEnded(this.#batch, this.#batch >= ACCEPTS_PER_ITERATION, performance.now());
     this.#batch = 0;
   }
 
   #poll(): void {
     const nowMs = performance.now();
-    this.#backlog.poll(nowMs);
+    if (this.#isIdle) this.#endBatch();
+    this.#isIdle = true;
     const isReported = this.#report.update(nowMs, this.#counts.size > 0 ? this.#counts : null);
     if (this.#counts.size > 0) this.#report.warn(nowMs, 'dropped new connections');
     this.#counts.clear();
