@@ -445,8 +445,8 @@ export class UnaryRequest<Q, R>
 
   /**
    * Waits before any further attempt, because the other endpoints are probably overloaded too. A late
-   * attempt would time out, and replace the rejection with an unknown outcome. A write is not repeated after a
-   * later one, which it could overwrite.
+   * attempt would time out, and replace the rejection with an unknown outcome. A write is not repeated
+   * after a later one, which it could overwrite.
    */
   #backOff(rejection: ClientError): void {
     const ms = backoffMs(++this.#rounds);
