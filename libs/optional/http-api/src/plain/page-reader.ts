@@ -39,10 +39,14 @@ export interface Page {
   readonly folders?: readonly Uint8Array[];
   /** Null for the last page. */
   readonly next: PageStart | null;
+  /** The response to a list. It is cached, because all readers of a shared read receive the same page. */
+  json?: Buffer;
 }
 
 /** The tag of `RangeResponse.kvs`. */
 const KVS_TAG = 0x12;
+/** Encoding a page as JSON takes much longer than reading it, and renewals must not wait for that. */
+const ENTRIES_PER_ITERATION = 2_000;
 
 export function pageExpired(): ApiError {
   const message = 'the revision of this list is no longer available; start at the first page';
@@ -52,6 +56,8 @@ export function pageExpired(): ApiError {
 export class PageReader {
   readonly #limits: PlainLimits;
   readonly #queue: ReadQueue<Page>;
+  /** The entries of the pages that were returned in this event-loop iteration. */
+  #entries = 0;
 
   constructor(limits: PlainLimits) {
     this.#limits = limits;
@@ -110,11 +116,20 @@ export class PageReader {
     const { next, ...content } = await (level === null
       ? keysPage(read, range, pageBytes)
       : levelPage(read, range, pageBytes, level));
+    await this.#pace(content.entries.length);
     return {
       ...content,
       position,
       next: next && { eventId: selection.eventId(position), key: next },
     };
+  }
+
+  /** The page keeps its slot meanwhile, so equal reads are combined. */
+  async #pace(entries: number): Promise<void> {
+    while (this.#entries >= ENTRIES_PER_ITERATION)
+      await new Promise((resolve) => setImmediate(resolve));
+    if (this.#entries === 0 && entries > 0) setImmediate(() => (this.#entries = 0));
+    this.#entries += entries;
   }
 }
 

@@ -10,7 +10,7 @@ import { type ApiRequest, EVENT_ID_HEADER, FENCING_TOKEN_HEADER } from './api-re
 import { entryJson, folderJson } from './entry-json.js';
 import { JSON_TYPE } from './exchange.js';
 import { KeySelection, positionOf } from './key-selection.js';
-import type { PageStart } from './page-reader.js';
+import type { Page, PageStart } from './page-reader.js';
 import { PAGE_KEYS_MAX, WAIT_SECONDS_MAX } from './plain-limits.js';
 import { Preconditions, entityTag, preconditionFailed } from './preconditions.js';
 import { resumePosition, waitForChange } from './selection-watch.js';
@@ -65,12 +65,18 @@ export async function listKeys(request: ApiRequest): Promise<void> {
   const start = parsePageToken(target.text('page') ?? '', prefix ?? '');
   if (seconds !== null && start === null) await waitAfterEventId(request, selection, seconds);
   const page = await pages.read(caller, selection, start, limit, level);
-  const { position, entries, folders, next } = page;
+  const headers = {
+    'Content-Type': JSON_TYPE,
+    [EVENT_ID_HEADER]: selection.eventId(page.position),
+  };
+  exchange.respond(200, headers, (page.json ??= pageJson(page, prefix ?? '')));
+}
+
+function pageJson({ position, entries, folders, next }: Page, prefix: ByteString): Buffer {
   const fields = [`"revision":${position.revision}`, `"keys":[${entries.map(entryJson).join()}]`];
   if (folders) fields.push(`"folders":[${folders.map(folderJson).join()}]`);
-  if (next !== null) fields.push(`"next":"${pageToken(next, prefix ?? '')}"`);
-  const headers = { 'Content-Type': JSON_TYPE, [EVENT_ID_HEADER]: selection.eventId(position) };
-  exchange.respond(200, headers, `{${fields.join()}}\n`);
+  if (next !== null) fields.push(`"next":"${pageToken(next, prefix)}"`);
+  return Buffer.from(`{${fields.join()}}\n`);
 }
 
 /** Without a usable `after`, the client has no state that could be current, so there is no wait. */
