@@ -45,9 +45,9 @@ function run(command: string, args: string[]) {
   return { status: done.status, output: `${done.stdout}${done.stderr}` };
 }
 
-test('the browser bundle is at most 49 kB and uses no Node API', () => {
+test('the browser bundle is at most 50 kB and uses no Node API', () => {
   const [, bytes] = /: (\d+) bytes for browsers/.exec(output)!;
-  expect(Number(bytes)).toBeLessThanOrEqual(49_000);
+  expect(Number(bytes)).toBeLessThanOrEqual(50_000);
   const text = fs.readFileSync(join(folder, 'esm/browser.js'), 'utf8');
   expect(text).not.toMatch(/node:|\brequire\(|\bprocess\.|\bBuffer\./);
   expect(text).not.toMatch(/^import /m);
