@@ -103,6 +103,14 @@ describe("with etcd's working directory", () => {
     expect(load().dataDir).toBe(IN_VOLUME);
   });
 
+  test.each([
+    [{ ALLOW_NONE_AUTHENTICATION: 'yes' }, '0.0.0.0'],
+    [{}, 'localhost'],
+  ])('with %j, a new member listens at %s', (env, host) => {
+    process.chdir(root);
+    expect(JSON.stringify(configOf(env).config.listenClientURLs)).toContain(host);
+  });
+
   test('an existing member keeps its directory, and warns', () => {
     for (const name of ['default.etcd', 'data']) create(`${name}/member/identity`);
     expect(start()).toEqual(['/default.etcd', true]);

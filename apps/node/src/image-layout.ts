@@ -56,7 +56,10 @@ export function loadInImage<Config extends NodeConfig>(
     fs.existsSync(path.join(root, BITNAMI_VOLUME, 'data'));
   const isForEtcd = !hasVolume && useEtcdDirectory(start, plain.config);
   const isForBitnami = hasVolume || password !== '' || Boolean(env['ALLOW_NONE_AUTHENTICATION']);
-  if (isForBitnami && !isForEtcd) useBitnamiDefaults(start, plain.config, hasVolume);
+  if (isForBitnami) {
+    const hasMoved = isForEtcd || useBitnamiDirectory(start, plain.config, hasVolume);
+    useBitnamiAddresses(start, plain.config, hasMoved);
+  }
   const result = isForEtcd || isForBitnami ? load(env) : plain;
   if (result.type !== 'run') return result;
   return withPassword({ ...result, warnings: [...result.warnings, ...start.warnings] }, password);
@@ -95,17 +98,22 @@ function useEtcdDirectory(start: Start, { dataDir, name }: NodeConfig): boolean 
   return true;
 }
 
-function useBitnamiDefaults(start: Start, config: NodeConfig, hasVolume: boolean): void {
+/** Reports whether it has changed the data directory. */
+function useBitnamiDirectory(start: Start, { dataDir }: NodeConfig, hasVolume: boolean): boolean {
   const { root, env, warnings } = start;
-  const { dataDir } = config;
   const ownDirectory = path.join(root, BITNAMI_VOLUME, 'data');
   // Without the volume, the default command keeps /data, which is a volume too.
   const mayMove = !isSet(start, 'data-dir') && (hasVolume || !env['IMAGE_DATA_DIR']);
   const moves = mayMove && !holdsMember(dataDir);
   if (moves) env['ETCD_DATA_DIR'] = ownDirectory;
   else if (mayMove && hasVolume) warnings.push(outsideVolume(dataDir, BITNAMI_VOLUME));
+  return moves;
+}
+
+function useBitnamiAddresses(start: Start, config: NodeConfig, hasMoved: boolean): void {
+  const { env, warnings } = start;
   if (isSet(start, 'listen-client-urls') || isSet(start, 'config-file')) return;
-  if (moves || hasAddressesMark(config)) {
+  if (hasMoved || hasAddressesMark(config)) {
     env['ETCD_LISTEN_CLIENT_URLS'] = 'http://0.0.0.0:2379';
     if (!isSet(start, 'advertise-client-urls')) {
       env['ETCD_ADVERTISE_CLIENT_URLS'] = 'http://127.0.0.1:2379';
