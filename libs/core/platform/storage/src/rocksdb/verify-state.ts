@@ -57,7 +57,7 @@ export function allRows(
       hasValidChecksums(path.join(directory, name), pause, reader).catch(
         (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? null : Promise.reject(error)),
       );
-    // A network file system also fails with EIO, so it is no proof of damage. It must not hide any either.
+    // A network file system also fails with EIO, so it is no proof of damage. The check continues.
     const unreadable: string[] = [];
     for (const name of await listDataFiles(database)) {
       const result = await isValid(name, uncached).catch((error: NodeJS.ErrnoException) => {
