@@ -162,7 +162,7 @@ func conclaveBackOff(limit, ttl time.Duration) time.Duration {
 // Send repeats a request until it has a final status, for at most a minute.
 func (c *Client) Send(ctx context.Context, method, route, body string, headers Headers) Response {
 	ttl := time.Hour
-	if strings.HasPrefix(route, "renew") {
+	if strings.HasPrefix(route, "renew") && len(c.endpoints) > 1 {
 		ttl = 4 * time.Second // The key's TTL is unknown, and may be short.
 	}
 	return c.sendWithin(ctx, ttl, 0, method, route, body, headers)

@@ -74,8 +74,9 @@ class Client:
 
     def renew(self, key, etag):
         """Restarts the TTL. Returns False if the key has expired or was replaced."""
-        # The TTL is unknown, and may be short. Short attempts are useful only if there is time for more.
-        return self._renew(key, etag, ttl=4 if self._retry_seconds >= 10 else math.inf).status == 204
+        # The TTL is unknown, and may be short. Short attempts are useful only if there is time for another endpoint.
+        can_move = self._retry_seconds >= 10 and len(self._endpoints) > 1
+        return self._renew(key, etag, ttl=4 if can_move else math.inf).status == 204
 
     def follow(self, prefix, on_stale=lambda is_stale: None):
         """Yields a dict of all keys with the prefix, and again after each change. It outlasts outages, and

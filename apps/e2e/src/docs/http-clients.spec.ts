@@ -42,6 +42,7 @@ const proxy = createServer((incoming, outgoing) => {
     cluster.members[0]!.clientUrl + url.slice(2),
     { method, headers },
     (response) => {
+      if (frozen.includes(url.charAt(1))) return void response.resume();
       responses.push(`${response.statusCode} ${url}`);
       pipeline(response, outgoing.writeHead(response.statusCode!, response.headers), () => {});
     },

@@ -16,7 +16,7 @@ def compete():
         with client.lock(LOCK, ttl=2) as lock, suppress(conclave.Error):
             lock.put(f"{LOCK}.fenced/{lock.token}", "")
             time.sleep(0.5)
-            lock.delete(f"{LOCK}.fenced/{lock.token}")
+            conclave.Lock(client, LOCK, lock.token).delete(f"{LOCK}.fenced/{lock.token}")
             report("wrote")
 
 
