@@ -131,6 +131,7 @@ export class Gateway {
           isLinked: () => core.links.size > 0,
         }),
     );
+    if (this.#finders.length > 0) core.links.expectDiscovery();
     this.#endpoints = new ClientEndpoints(
       {
         ...config,

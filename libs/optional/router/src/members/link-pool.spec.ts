@@ -44,6 +44,7 @@ class PoolFixture {
     this.#dialled.add(url);
     const attempt = (): void => {
       if (isClosed) return;
+      const isChoosing = owner.clusterId() === 0n;
       const link = this.#greet(url, owner);
       if (link === null) return void this.clock.after(100, attempt);
       const closed = (reason: string): void => {
@@ -52,6 +53,9 @@ class PoolFixture {
       };
       this.#links.set(url, { ...link, closed });
       link.up(NO_CHANNEL);
+      const applied = { appliedTerm: 0, appliedIndex: 0 };
+      if (isChoosing)
+        link.members({ type: 'members', term: 3, leaderId: 0n, ...applied, members: [] });
     };
     this.clock.after(1, attempt);
     return {
@@ -240,6 +244,7 @@ test('follows a discovery token to another cluster only after the current one is
     fixture.clock.run(1_000);
   };
   suggest('a', 7n);
+  fixture.report('a', [3, 9], 'a');
   fixture.clock.run(ORPHAN_MS);
   fixture.clusterId = 8n;
   fixture.start('restored', 2n);
@@ -250,6 +255,7 @@ test('follows a discovery token to another cluster only after the current one is
   expect(fixture.linked).toBe('');
   fixture.clock.run(ORPHAN_MS);
   suggest('restored', 8n);
+  fixture.report('restored', [1, 2], 'restored');
   expect([fixture.linked, fixture.dialled]).toEqual(['restored', 'restored']);
 });
 

@@ -9,13 +9,14 @@
  *
  * Invariants: `linkUp` and `linkDown` alternate for a link. Link IDs are never reused. Each member
  * has at most one link whose reports reach the router.
- * All links belong to the first cluster that was reached, until that cluster
- * is replaced.
+ * All links of the router belong to one cluster. Until that is chosen, and while it is unreachable, links
+ * to other clusters are held without being used (see `cluster-choice.ts`).
  */
-import { type Channel, type Clock, type Probe, hexId } from '@conclave/base';
+import { type Channel, type Clock, type Probe, assert, hexId } from '@conclave/base';
 import type { HelloResponse, MembersFrame, RefusalCode } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import type { Router } from '../router.js';
+import { START_MS, chooseFirstCluster, chooseSuccessor } from './cluster-choice.js';
 import { ServedTimeline } from './served-timeline.js';
 
 type LinkRouter = Pick<Router, 'linkUp' | 'linkDown' | 'memberReport' | 'timelineChanged'>;
@@ -47,7 +48,7 @@ export type ConnectedMember = Pick<HelloResponse, 'clusterId' | 'memberId' | 'na
 export interface LinkOwner {
   /** Called once, before the other methods. */
   up(channel: Channel): void;
-  /** Returns false if the member is ignored, because it is on another timeline. */
+  /** Returns false if the member is ignored, because it is on another timeline or in another cluster. */
   members(frame: MembersFrame): boolean;
   /** Called last, before the calls on the channel end. */
   closed(reason: string): void;
@@ -71,6 +72,19 @@ interface PeerEndpoint {
   dial: DialHandle | null;
   /** The member that this URL is linked to, or for which it is parked. */
   memberId: bigint;
+  /** The URL led to another cluster while this one had a leader. */
+  isReused: boolean;
+}
+
+/** A link to a member of a cluster that may be chosen. */
+interface HeldLink {
+  readonly member: ConnectedMember;
+  readonly sinceMs: number;
+  channel: Channel | null;
+  /** The last report, with the parts that are sent only when they change. */
+  report: MembersFrame | null;
+  /** Set once the cluster is chosen. */
+  owner: LinkOwner | null;
 }
 
 const NO_AUTH_REPORT = { appliedIndex: 0, isAuthEnabled: false };
@@ -96,6 +110,9 @@ export class LinkPool {
   /** The state of authentication at the highest applied index that was reported with one. */
   #auth = NO_AUTH_REPORT;
   #clusterId = 0n;
+  #publishedId: bigint | null | 'unread' = null;
+  readonly #held = new Map<PeerEndpoint, HeldLink>();
+  #loggedResponders = '';
   /** When the last link ended. Only meaningful while there are no links. */
   #linklessSinceMs = 0;
   #nextLinkId = 1;
@@ -118,29 +135,27 @@ export class LinkPool {
     return this.#linked.size;
   }
 
+  /** Delays the first choice of a cluster briefly, until `suggest` is called. */
+  expectDiscovery(): void {
+    this.#publishedId = 'unread';
+  }
+
   /**
    * Adds URLs that may lead to members. They are dropped if the next member list omits them. If they
    * belong to another cluster and the current one is gone, that cluster replaces it.
    */
   suggest(urls: readonly string[], clusterId: bigint | null = null): void {
-    const isOther = clusterId !== null && this.#clusterId !== 0n && clusterId !== this.#clusterId;
-    if (isOther && this.#isOrphaned()) {
-      this.#forgetCluster(
-        'leaving this cluster, because the discovery token now belongs to a different cluster',
-        urls.join(),
-      );
-      for (const endpoint of this.#endpoints.values()) {
-        if (!endpoint.isSeed) this.#forget(endpoint);
-      }
-    }
+    // One of several services may have lost its data.
+    if (clusterId !== null || this.#publishedId === 'unread') this.#publishedId = clusterId;
     for (const url of urls) this.#add(url, false);
+    this.#choose();
   }
 
   #add(url: string, isSeed: boolean): void {
     const known = this.#endpoints.get(url);
     if (known !== undefined) known.isListed = true;
     if (this.#closed || known !== undefined || this.#endpoints.size >= ENDPOINTS_MAX) return;
-    const state = { isListed: true, lastMemberId: 0n, dial: null, memberId: 0n };
+    const state = { isListed: true, lastMemberId: 0n, dial: null, memberId: 0n, isReused: false };
     const endpoint: PeerEndpoint = { url, isSeed, ...state };
     this.#endpoints.set(url, endpoint);
     this.#dial(endpoint);
@@ -149,35 +164,135 @@ export class LinkPool {
   #dial(endpoint: PeerEndpoint): void {
     endpoint.memberId = 0n;
     endpoint.dial = this.#ports.dial(endpoint.url, {
-      clusterId: () => this.#clusterId,
-      connected: (member) => this.#connected(endpoint, member),
+      clusterId: () => (this.#isOrphaned() ? 0n : this.#clusterId),
+      connected: (member) => {
+        const isChoosing = this.#clusterId === 0n || this.#isOrphaned();
+        if (isChoosing && member.clusterId !== this.#clusterId) return this.#hold(endpoint, member);
+        const link = this.#connected(endpoint, member);
+        if (typeof link !== 'string') this.#endHolding([]);
+        return link;
+      },
       refused: (code) => {
-        if (code === 'other-cluster') this.#forgetReplacedCluster(endpoint);
+        const hasLeader = this.#timeline.hasLeader(this.#ports.clock.monotonicMs());
+        if (code === 'other-cluster' && hasLeader) endpoint.isReused = true;
       },
     });
   }
 
-  /**
-   * Forgets the cluster ID if the cluster was restored from a backup under a new ID. That is
-   * assumed if a seed URL now leads to another cluster, and no member has been reachable for so
-   * long that all streams have ended. A learned URL is no evidence, because addresses are reused.
-   */
-  #forgetReplacedCluster(endpoint: PeerEndpoint): void {
-    if (!endpoint.isSeed || endpoint.lastMemberId === 0n || !this.#isOrphaned()) return;
-    this.#forgetCluster(
-      'leaving this cluster, because the endpoint now belongs to a different cluster',
-      endpoint.url,
-    );
-  }
-
+  /** Reports whether no member has been reachable for so long that all streams have ended. */
   #isOrphaned(): boolean {
     const awayMs = this.#ports.clock.monotonicMs() - this.#linklessSinceMs;
     return this.#linked.size === 0 && awayMs >= this.#options.orphanMs;
   }
 
-  #forgetCluster(message: string, url: string): void {
-    this.#ports.probe.log('warn', message, { 'cluster-id': hexId(this.#clusterId), url });
-    this.#clusterId = 0n;
+  #hold(endpoint: PeerEndpoint, member: ConnectedMember): LinkOwner {
+    const { clock } = this.#ports;
+    const sinceMs = clock.monotonicMs();
+    const held: HeldLink = { member, sinceMs, channel: null, report: null, owner: null };
+    this.#held.set(endpoint, held);
+    return {
+      up: (channel) => void (held.channel = channel),
+      members: (frame) => {
+        if (held.owner !== null) return held.owner.members(frame);
+        const members = frame.members.length > 0 ? frame.members : (held.report?.members ?? []);
+        held.report = {
+          ...frame,
+          members,
+          priorities: frame.priorities ?? held.report?.priorities,
+        };
+        this.#choose();
+        return held.owner !== null || clock.monotonicMs() - sinceMs < START_MS;
+      },
+      closed: (reason) => {
+        if (this.#held.get(endpoint) === held) this.#held.delete(endpoint);
+        held.owner?.closed(reason);
+      },
+    };
+  }
+
+  /** Runs at every report on a held link, so it needs no timer. */
+  #choose(): void {
+    if (this.#held.size === 0) return;
+    const responders = [...this.#held].flatMap(([endpoint, { member, report }]) => {
+      const { url, isReused } = endpoint;
+      const ownerId = this.#ownerOf(endpoint);
+      return report === null ? [] : { url, isReused, ownerId, clusterId: member.clusterId, report };
+    });
+    const seeds = [...this.#endpoints.values()].flatMap(({ url, isSeed }) => (isSeed ? url : []));
+    const facts = { responders, seeds, publishedId: this.#publishedId };
+    const sinceMs = Math.min(...[...this.#held.values()].map((held) => held.sinceMs));
+    const waitedMs = this.#ports.clock.monotonicMs() - sinceMs;
+    const served = { members: this.#list, recoveryStamp: this.#timeline.recoveryStamp };
+    const chosen =
+      this.#list.length === 0
+        ? chooseFirstCluster(facts, [...this.#endpoints.keys()], waitedMs)
+        : chooseSuccessor(facts, served);
+    if (chosen?.[0] === undefined) {
+      if (waitedMs >= START_MS / 2) this.#logResponders();
+      return;
+    }
+    const urls = chosen.map(({ url }) => url);
+    if (this.#clusterId !== 0n) this.#forgetCluster(urls);
+    this.#clusterId = chosen[0].clusterId;
+    this.#endHolding(urls);
+  }
+
+  /** Returns the listed member that the endpoint belongs to, or 0n. */
+  #ownerOf({ url, lastMemberId }: PeerEndpoint): bigint {
+    const owner = this.#list.find(
+      ({ id, linkUrls }) => id === lastMemberId || linkUrls.includes(url),
+    );
+    return owner?.id ?? 0n;
+  }
+
+  #logResponders(): void {
+    const states = [...this.#endpoints.values()].map((endpoint) => {
+      const id = this.#held.get(endpoint)?.member.clusterId;
+      return `${endpoint.url}: ${id === undefined ? 'no response' : `cluster ${hexId(id)}`}`;
+    });
+    const endpoints = states.join(', ');
+    if (endpoints === this.#loggedResponders) return;
+    this.#loggedResponders = endpoints;
+    this.#ports.probe.log(
+      'warn',
+      'waiting, because an endpoint may belong to an unrelated cluster',
+      {
+        endpoints,
+        advice:
+          'start the missing members, or restart the gateway with only the current members in --endpoints',
+      },
+    );
+  }
+
+  /**
+   * Gives the held links of the served cluster to the router, and closes the others. Those at `firstUrls`
+   * come first, so that their timeline is served.
+   */
+  #endHolding(firstUrls: readonly string[]): void {
+    const rank = ({ url }: PeerEndpoint): number => (firstUrls.includes(url) ? 0 : 1);
+    const all = [...this.#held].sort(([a], [b]) => rank(a) - rank(b));
+    this.#loggedResponders = '';
+    for (const [endpoint, held] of all) {
+      // An earlier link's report may have dropped the endpoint.
+      if (!this.#held.delete(endpoint)) continue;
+      assert(held.channel !== null, 'a link is up as soon as it is connected');
+      const owner = this.#connected(endpoint, held.member);
+      if (typeof owner !== 'string') {
+        held.owner = owner;
+        owner.up(held.channel);
+        if (held.report !== null) owner.members(held.report);
+      } else if (endpoint.dial !== null) {
+        endpoint.dial.close(owner);
+        this.#dial(endpoint);
+      }
+    }
+  }
+
+  #forgetCluster(successorUrls: readonly string[]): void {
+    this.#ports.probe.log('warn', 'leaving this cluster, because a different one has replaced it', {
+      'cluster-id': hexId(this.#clusterId),
+      url: successorUrls.join(),
+    });
     this.#list = [];
     this.#forgetPositions();
     for (const each of this.#endpoints.values()) each.lastMemberId = 0n;
@@ -189,7 +304,6 @@ export class LinkPool {
   ): LinkOwner | string {
     const { probe } = this.#ports;
     const { url } = endpoint;
-    if (this.#clusterId === 0n) this.#clusterId = clusterId;
     if (clusterId !== this.#clusterId) {
       const error = `${url} belongs to cluster ${hexId(clusterId)}`;
       probe.log('warn', 'rejected a member of a different cluster', { error });
@@ -202,6 +316,7 @@ export class LinkPool {
     }
     endpoint.memberId = memberId;
     endpoint.lastMemberId = memberId;
+    endpoint.isReused = false;
     probe.log('info', 'connected to member', { 'member-id': hexId(memberId), name, url });
     return this.#link(endpoint, memberId, incarnation);
   }
@@ -227,7 +342,7 @@ export class LinkPool {
       members: (frame) => {
         if (isParked) return true;
         priorities = frame.priorities ?? priorities;
-        const isServed = this.#isServed(linkId, id, frame, incarnation);
+        const isServed = this.#isServed(linkId, endpoint, frame, incarnation);
         if (wasServed && !isServed) {
           probe.log('error', 'ignoring a member on another timeline', {
             'member-id': id,
@@ -273,16 +388,22 @@ export class LinkPool {
     };
   }
 
-  #isServed(linkId: number, memberId: string, frame: MembersFrame, incarnation: bigint): boolean {
+  #isServed(
+    linkId: number,
+    endpoint: PeerEndpoint,
+    frame: MembersFrame,
+    incarnation: bigint,
+  ): boolean {
     const result = this.#timeline.check(
       linkId,
       frame,
       this.#ports.clock.monotonicMs(),
       incarnation,
+      this.#list.length > 0 && this.#ownerOf(endpoint) === 0n,
     );
     if (result !== 'changed') return result === 'same';
     this.#ports.probe.log('warn', 'the cluster has continued on another timeline', {
-      'member-id': memberId,
+      'member-id': hexId(endpoint.memberId),
       advice: 'this is expected after a restore; otherwise run `conclavectl doctor`',
     });
     this.#forgetPositions();
@@ -364,6 +485,7 @@ export class LinkPool {
 
   #forget(endpoint: PeerEndpoint): void {
     this.#endpoints.delete(endpoint.url);
+    this.#held.delete(endpoint);
     endpoint.dial?.close('the URL no longer belongs to a member');
   }
 
@@ -371,5 +493,6 @@ export class LinkPool {
     this.#closed = true;
     for (const endpoint of this.#endpoints.values()) endpoint.dial?.close(reason);
     this.#endpoints.clear();
+    this.#held.clear();
   }
 }

@@ -30,12 +30,24 @@ export class ServedTimeline {
   /** For each link to a member of the timeline, when it last reported a leader. */
   readonly #leaderMs = new Map<number, number>();
 
-  /** Returns `changed` if the frame's timeline has become the one that is served. */
+  get recoveryStamp(): number {
+    return this.#recoveryStamp;
+  }
+
+  hasLeader(nowMs: number): boolean {
+    return [...this.#leaderMs.values()].some((ms) => nowMs - ms < LEADERLESS_MS);
+  }
+
+  /**
+   * Returns `changed` if the frame's timeline has become the one that is served. `isOutsider` means that
+   * the sender has neither the ID nor the address of a current member.
+   */
   check(
     linkId: number,
     frame: MembersFrame,
     nowMs: number,
     incarnation = 0n,
+    isOutsider = false,
   ): 'same' | 'other' | 'changed' {
     const { timeline, leaderId, members, recoveryStamp = 0 } = frame;
     if (timeline === undefined) return 'same';
@@ -44,9 +56,10 @@ export class ServedTimeline {
       summary !== null && (haveForked(summary, timeline) || this.#isFarBehind(frame, summary));
     if (isOther) {
       this.#leaderMs.delete(linkId);
-      const isActive = [...this.#leaderMs.values()].some((ms) => nowMs - ms < LEADERLESS_MS);
-      if (isActive || leaderId === 0n || !this.#isRecovered(frame, timeline, summary, incarnation))
-        return 'other';
+      if (this.hasLeader(nowMs) || leaderId === 0n) return 'other';
+      // A cluster that is bootstrapped at the address of a removed first member gets the same ID.
+      if (isOutsider && recoveryStamp === 0 && timeline.origin !== summary.origin) return 'other';
+      if (!this.#isRecovered(frame, timeline, summary, incarnation)) return 'other';
       if (this.#leftOrigins.push(summary.origin) > LEFT_ORIGINS_MAX) this.#leftOrigins.shift();
     }
     const known = this.#incarnations;

@@ -1,0 +1,113 @@
+/**
+ * Chooses the cluster that a gateway serves. Addresses are reused, so an endpoint may lead to an unrelated
+ * cluster, and the first response is no evidence. Both functions return the responders of the chosen
+ * cluster, or null if the gateway must wait.
+ */
+import type { MembersFrame } from '@conclave/wire';
+
+/** A member that has responded at `url`, and that the gateway does not use yet. */
+export interface Responder {
+  readonly url: string;
+  readonly clusterId: bigint;
+  readonly report: MembersFrame;
+  /** The member of the served cluster that this URL belongs to, or 0n. */
+  readonly ownerId: bigint;
+  /** The URL already led to another cluster while the served one had a leader. */
+  readonly isReused: boolean;
+}
+
+export interface ChoiceFacts {
+  readonly responders: readonly Responder[];
+  /** The URLs of `--endpoints`. */
+  readonly seeds: readonly string[];
+  /** The cluster that has published to the discovery token, if any. */
+  readonly publishedId: bigint | null | 'unread';
+}
+
+type Cluster = readonly Responder[];
+
+/** The time for a running member or discovery service to respond. */
+const RESPONSE_MS = 1_000;
+/** The time for members that start together with the gateway. */
+export const START_MS = 10_000;
+
+/** `urls` are the seeds and those from discovery. `waitedMs` counts from the first response. */
+export function chooseFirstCluster(
+  facts: ChoiceFacts,
+  urls: readonly string[],
+  waitedMs: number,
+): Cluster | null {
+  const { responders, seeds, publishedId } = facts;
+  const after = (ms: number, cluster: Cluster): Cluster | null => (waitedMs >= ms ? cluster : null);
+  if (publishedId === 'unread' && waitedMs < RESPONSE_MS) return null;
+  const published = publishedCluster(facts);
+  if (published !== null) return published;
+  const isContradicted = typeof publishedId === 'bigint';
+  const clusters = clustersOf(responders);
+  const majority = onlyOne(clusters.filter((one) => coversMost(urlsOf(one), urls)));
+  if (majority !== null) return after(isContradicted ? START_MS : 0, majority);
+  const sole = onlyOne(clusters);
+  if (sole === null) return null;
+  if (isContradicted) return coversMost(urlsOf(sole), seeds) ? after(START_MS, sole) : null;
+  const listed = sole.flatMap(({ report }) => report.members.flatMap(({ linkUrls }) => linkUrls));
+  // The silent endpoints may be retired members of this cluster, or the members of another one.
+  if (!coversMost([...urlsOf(sole), ...listed], urls)) return after(START_MS, sole);
+  // Without a leader, the list may be that of a cluster that a restore has replaced.
+  return after(sole.some(({ report }) => report.leaderId !== 0n) ? 0 : RESPONSE_MS, sole);
+}
+
+/** Chooses the cluster that has replaced the served one, which is unreachable. */
+export function chooseSuccessor(
+  facts: ChoiceFacts,
+  served: { readonly members: MembersFrame['members']; readonly recoveryStamp: number },
+): Cluster | null {
+  const { responders, seeds } = facts;
+  const voters = served.members.filter(({ learner }) => !learner);
+  const isSuccessor = (cluster: Cluster): boolean => {
+    const atSeeds = cluster.filter(({ url }) => seeds.includes(url));
+    if (atSeeds.length === 0) return false;
+    const displaced = voters.filter(({ id }) => cluster.some(({ ownerId }) => ownerId === id));
+    if (2 * displaced.length > voters.length) return true;
+    if (cluster.some(({ isReused }) => isReused)) return false;
+    // A restored cluster may be smaller.
+    if (cluster.some(({ report }) => (report.recoveryStamp ?? 0) > served.recoveryStamp))
+      return true;
+    return coversMost(urlsOf(atSeeds.filter(({ ownerId }) => ownerId !== 0n)), seeds);
+  };
+  return publishedCluster(facts) ?? onlyOne(clustersOf(responders).filter(isSuccessor));
+}
+
+function publishedCluster({ responders, publishedId }: ChoiceFacts): Cluster | null {
+  return onlyOne(clustersOf(responders.filter(({ clusterId }) => clusterId === publishedId)));
+}
+
+/** Clusters that were bootstrapped with the same flags have the same ID, but different origins. */
+function clustersOf(responders: readonly Responder[]): Cluster[] {
+  const originOf = ({ report }: Responder): number => report.timeline?.origin ?? 0;
+  const clusters: [Responder, ...Responder[]][] = [];
+  // A member reports the origin 0 until it has applied its first entries.
+  for (const one of responders.toSorted((a, b) => originOf(b) - originOf(a))) {
+    const own = clusters.find(
+      ([first]) =>
+        first.clusterId === one.clusterId && [0, originOf(first)].includes(originOf(one)),
+    );
+    if (own === undefined) clusters.push([one]);
+    else own.push(one);
+  }
+  return clusters;
+}
+
+/** While TLS is being enabled, an address is listed with both schemes. It counts once. */
+function coversMost(urls: readonly string[], all: readonly string[]): boolean {
+  const addressOf = (url: string): string => url.replace(/^https?:/, '');
+  const [covered, addresses] = [new Set(urls.map(addressOf)), new Set(all.map(addressOf))];
+  return 2 * [...addresses].filter((address) => covered.has(address)).length > addresses.size;
+}
+
+function urlsOf(cluster: Cluster): string[] {
+  return cluster.map(({ url }) => url);
+}
+
+function onlyOne(clusters: readonly Cluster[]): Cluster | null {
+  return clusters.length === 1 ? (clusters[0] ?? null) : null;
+}
