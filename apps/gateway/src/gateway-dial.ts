@@ -26,6 +26,7 @@ import type { LearnedSettings } from './learned-settings.js';
 
 export interface GatewayDialPorts extends LinkPorts {
   readonly settings?: Pick<LearnedSettings, 'linked'>;
+  readonly certificates?: { notice(): NoticeFields };
   readonly telemetry?: Pick<Telemetry, 'samples'>;
 }
 
@@ -54,6 +55,7 @@ export function gatewayDial(options: LinkOptions, ports: GatewayDialPorts, name:
         const report = (frame: MembersFrame): void => {
           notifyIgnore(link.members(frame) ? null : {});
           notifyOverload(overloadOf(ports));
+          notifyCertificates(ports.certificates?.notice() ?? null);
         };
         const events: MuxClientEvents = {
           members: repeatingReports(report, socket, options, ports.clock),
@@ -65,6 +67,7 @@ export function gatewayDial(options: LinkOptions, ports: GatewayDialPorts, name:
         client = new MuxClient(socket, options, events, LINK_CALLS_PORTS);
         const notifyIgnore = notifier(client, Notice.IGNORE);
         const notifyOverload = notifier(client, Notice.OVERLOAD);
+        const notifyCertificates = notifier(client, Notice.CERTIFICATES);
         if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) client.allowUnary();
         if (socket.linkVersion >= LinkVersion.AUTH_STATE) client.allowLargeRequests();
         client.needsClientAddresses = socket.needsClientAddresses;

@@ -6,7 +6,6 @@ import { randomBytes } from 'node:crypto';
 import { AccessLog, GatewayTokenUsers } from '@conclave/access-log';
 import { consoleEndpoint } from '@conclave/console-server';
 import { jsonEndpoint, plainEndpoint, socketEndpoint } from '@conclave/http-api';
-import { Tls } from '@conclave/sockets';
 import {
   type CallHandler,
   Random,
@@ -40,6 +39,7 @@ import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { withAdvertisedUrls } from './advertised-urls.js';
 import { ClusterView } from './cluster-view.js';
 import { type GatewayConfig, tokenClients } from './config.js';
+import { GatewayTls } from './gateway-tls.js';
 import { LearnedSettings } from './learned-settings.js';
 
 /** Shutdown waits at most this long for the write sessions to be closed. */
@@ -108,13 +108,12 @@ export class Gateway {
       random: createRandom(),
       probe: telemetry,
     };
-    const { clientTls, peerTls, peerTlsAnyServer: anyServer } = config;
-    const tls = peerTls ? new Tls(peerTls, { probe: telemetry, anyServer }) : null;
+    const tls = new GatewayTls(config, telemetry);
     const links = { ...DEFAULT_LINK_OPTIONS, windowGrowthBytes: config.memory.responseBytes >> 3 };
     const beats = new SharedBeats();
     const dial = gatewayDial(
       links,
-      { ...ports, tls, settings, telemetry, startBeat: beats.start },
+      { ...ports, tls: tls.peers, certificates: tls, settings, telemetry, startBeat: beats.start },
       config.name,
     );
     const ready = (): void => this.#ready();
@@ -136,7 +135,7 @@ export class Gateway {
       {
         ...config,
         requestTimeoutMs: options.requestTimeoutMs,
-        certificateIsUser: clientTls?.clientCertAuth ?? false,
+        certificateIsUser: config.clientTls?.clientCertAuth ?? false,
       },
       {
         handler: this.#clientHandler(),
@@ -145,8 +144,11 @@ export class Gateway {
         tracer,
         files: PROCESS_FILES,
         socketCalls: loadSocketCalls(),
-        tls: clientTls ? new Tls(clientTls, { probe: telemetry, label: 'clients' }) : null,
-        exposition: () => telemetry.exposition(),
+        tls: tls.clients,
+        exposition() {
+          tls.refresh();
+          return telemetry.exposition();
+        },
       },
       [
         socketEndpoint,

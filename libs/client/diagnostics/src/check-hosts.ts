@@ -2,7 +2,6 @@
 import { escapeText, hexId, shellWord } from '@conclave/base';
 import {
   ENABLE_AUTHENTICATION,
-  RENEW_CERTIFICATES,
   SHOW_TOP,
   SYNCHRONIZE_CLOCK,
   changeFlags,
@@ -10,11 +9,11 @@ import {
   updateMember,
 } from './advice/actions.js';
 import { advice } from './advice/advice.js';
+import { checkCertificates } from './check-certificates.js';
 import { checkDelays, lacksCpu } from './check-delays.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
 import { exampleUrl, isPlaintext, usesTls } from './url-schemes.js';
-import { plural } from './wording.js';
 
 /** Metric names: the gauge for the last 10 minutes, and the fallback histogram since startup. */
 const FSYNC = [
@@ -30,15 +29,13 @@ const LATENCY_WARNING_SECONDS = 0.125;
 const FILES_WARNING_FRACTION = 0.8;
 /** The measurement has a resolution of one second. */
 const CLOCK_SKEW_MS = 3_000;
-const DAY_MS = 86_400_000;
-const CERTIFICATE_DAYS = 14;
 
 export function checkMachines(facts: ClusterFacts): readonly Finding[] {
   return [
     ...checkDelays(facts.members),
     ...facts.members.flatMap(checkResources),
     ...checkClocks(facts.members),
-    ...facts.members.flatMap((one) => checkCertificate(one, facts.nowMs)),
+    ...checkCertificates(facts),
     ...checkBuilds(facts.members),
     ...checkAddresses(facts.members),
     ...facts.members.flatMap(checkPeerUrls),
@@ -122,26 +119,6 @@ function checkClocks(members: readonly MemberFacts[]): readonly Finding[] {
       what: `the clocks of ${memberDisplayName(first.one)} and ${memberDisplayName(last.one)} differ by about ${seconds} s`,
       why: 'clock skew affects certificate and token expiry, and makes logs hard to correlate',
       cure: advice`enable time synchronization on every host: ${SYNCHRONIZE_CLOCK}`,
-    },
-  ];
-}
-
-function checkCertificate(one: MemberFacts, nowMs: number): readonly Finding[] {
-  const reported = one.metrics?.all('conclave_tls_certificate_expiry_seconds') ?? [];
-  const ends = [
-    ...(one.certificateEndMs === null ? [] : [one.certificateEndMs]),
-    ...reported.map(({ value }) => value * 1_000).filter((ms) => ms > 0),
-  ];
-  const days = Math.floor((Math.min(...ends) - nowMs) / DAY_MS);
-  if (ends.length === 0 || days >= CERTIFICATE_DAYS) return [];
-  const isExpired = days < 0;
-  return [
-    {
-      level: isExpired ? 'trouble' : 'warning',
-      code: 'certificate-ends',
-      what: `${memberDisplayName(one)}: a TLS certificate ${isExpired ? 'has expired' : `expires in ${days === 0 ? 'less than a day' : plural(days, 'day')}`}`,
-      why: 'clients and peers reject an expired certificate',
-      cure: RENEW_CERTIFICATES,
     },
   ];
 }

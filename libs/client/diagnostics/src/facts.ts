@@ -179,6 +179,7 @@ export const CODES = [
   'host-trust-store',
   'accepts-plaintext',
   'gateway-forked',
+  'gateway-tls',
   'gateways-gone',
   'gateways-missing',
 ] as const;

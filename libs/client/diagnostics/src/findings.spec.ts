@@ -385,6 +385,19 @@ test.each([
   );
 });
 
+test("reports a gateway's certificates once, although every member does", () => {
+  const metrics = [
+    `conclave_server_gateway_certificate_expiry_seconds{gateway="a"} ${NOW_MS / 1e3 - 1}`,
+    `conclave_server_gateway_certificate_expiry_seconds{gateway="b"} ${NOW_MS}`,
+    'conclave_server_gateway_tls_error{cause="untrusted",gateway="b"} 1',
+  ].join('\n');
+  const findings = diagnose([1, 2, 3].map((i) => memberOf(i, { metrics })));
+  expect(findings.flatMap(({ level, what }) => (level === 'trouble' ? what : []))).toEqual([
+    'gateway a: a TLS certificate has expired',
+    'gateway b has a certificate that a member does not trust',
+  ]);
+});
+
 test('the summary names an interrupted feed and missing gateways, but no other note', () => {
   const summaryOf = (metrics: string): string | null => {
     const members = [1, 2, 3].map((i) => memberOf(i, { metrics }));

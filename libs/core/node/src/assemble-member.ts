@@ -17,6 +17,7 @@ import { memberId } from '@conclave/storage';
 import { backgroundVerifier } from '@conclave/storage/inspect';
 import { type Http1Handler, PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES } from '@conclave/telemetry';
+import { CertificateGauges } from './monitoring/certificate-gauges.js';
 import { Gauges } from './monitoring/gauges.js';
 import { PeerUrlCheck } from './monitoring/peer-url-check.js';
 import type { NodeContext } from './node-context.js';
@@ -73,8 +74,10 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
   const gauges = new Gauges(probe, member.replica, view, config, () => {
     for (const attachment of attachments) attachment.collectMetrics?.();
   });
+  const certificates = new CertificateGauges(context, network);
   const exposition = (prefixes: readonly string[] = []): string => {
     gauges.collect();
+    certificates.collect();
     return probe.exposition(prefixes);
   };
   const node = { ...context, member, network, view, exposition };
@@ -88,6 +91,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
       upkeep.poll(nowMs);
       void peerUrlCheck.poll(nowMs);
       gauges.tick(nowMs);
+      certificates.tick(nowMs);
       beats.pass(nowMs);
     },
   };

@@ -124,6 +124,26 @@ test('a CA rotation retains the old CA and its revocations until --replace-ca', 
   await expectRejected('pki', `${at('etc/ca.crt')} does not verify`);
 });
 
+test('install updates every role on the host, or reports those that it leaves', async () => {
+  await install('member', 'gateway', 'user-root');
+  await certs('revoke', 'ann');
+  await certs('rotate-ca', '--stage', 'trust');
+  const { out } = await install('member');
+  expect(out).toContain('gateway.env has changed; restart');
+  expect(out).not.toContain('Did not replace');
+  expect(read('etc/gateway.env')).toContain('CRL_FILE');
+
+  await certs('rotate-ca', '--stage', 'issue');
+  expect((await install('member')).out).toContain(`Did not replace ${at('etc/gateway.crt')}`);
+  await certs('rotate-ca', '--stage', 'retire');
+  expect((await install('member', '--replace-ca')).err).toContain('copy the new gateway.crt');
+  expect(read('etc/ca.crt')).not.toBe(read('pki/ca.crt'));
+  expect((await install('--replace-ca')).code).toBe(0);
+  for (const file of ['ca.crt', 'gateway.crt', 'gateway.key', 'user-root.crt'])
+    expect(read(`etc/${file}`)).toBe(read(`pki/${file}`));
+  expect(fs.existsSync(at('etc/discovery.key'))).toBe(false);
+});
+
 test('the certificates of another cluster require --replace-ca, even with both CAs', async () => {
   await installFrom('pki');
   await cli.run(['certs', 'init', at('other'), '--hosts', 'a']);

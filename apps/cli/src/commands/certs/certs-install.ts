@@ -6,7 +6,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { X509Certificate, createPrivateKey, randomBytes } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { shellWord } from '@conclave/base';
 import {
@@ -44,6 +44,7 @@ import {
   requireFiles,
   requireInstalledCas,
   requireInstalledRevocations,
+  requireOthersValid,
   requireTraversable,
   requireValidCertificate,
 } from './install-checks.js';
@@ -60,14 +61,15 @@ export const certsExport = withFileErrors('certs', exportUser);
 
 async function install({ args, out }: CommandCall): Promise<void> {
   const flags = orUsageError(readFlags(args, CERTS_INSTALL));
-  const [source = '', ...names] = flags.words;
-  const isUser = (name: string): boolean =>
-    name.startsWith('user-') && validateUserName(name.slice('user-'.length)) === null;
-  if (names.length === 0 || !names.every((name) => isServer(name) || isUser(name))) {
+  const [source = '', ...given] = flags.words;
+  const target = resolve(flags.text('dest'));
+  const installed = installedIn(target);
+  const names = given.length > 0 ? given : installed;
+  const others = installed.filter((name) => !names.includes(name));
+  if (flags.words.length === 0 || names.length === 0 || !names.every(isRole)) {
     const expected = 'DIR and one or more of member, gateway, discovery and user-NAME';
     throw new UsageError(`certs install requires ${expected}, got "${flags.words.join(' ')}"`);
   }
-  const target = resolve(flags.text('dest'));
   // Everything is read first, so that a mistake does not leave a running server with half of its files.
   requireFiles(source, names);
   const ca = readPemFile(filesOf(source, 'ca').certFile, 'certificate');
@@ -76,6 +78,7 @@ async function install({ args, out }: CommandCall): Promise<void> {
   const list = existsSync(listIn(source)) ? readFileSync(listIn(source)) : null;
   for (const name of names) requireValidCertificate(source, name);
   if (!flags.bool('replace-ca')) requireInstalledCas(source, target, names);
+  requireOthersValid(source, target, others.filter(isServer));
   await requireInstalledRevocations(source, target);
   if (uid !== null) requireTraversable(target, flags.text('owner'), uid);
 
@@ -98,9 +101,33 @@ async function install({ args, out }: CommandCall): Promise<void> {
       { file: certFile, content: pair.certificate, access: PUBLIC },
     ]);
     const file = join(target, `${name}.env`);
-    writeFileAtomically(file, environmentOf(target, name), PUBLIC);
     out.line(`Installed ${certFile} and its key; the settings are in ${file}`);
   }
+  for (const name of others) {
+    const [from, to] = [filesOf(source, name).certFile, filesOf(target, name).certFile];
+    if (existsSync(from) && readFileSync(from).equals(readFileSync(to))) continue;
+    out.line(`Did not replace ${to}; to update every certificate on this host, omit the names`);
+  }
+  // The revocation list applies to all servers on the host.
+  for (const name of [...names, ...(list === null ? [] : others.filter(isServer))]) {
+    const [file, settings] = [join(target, `${name}.env`), environmentOf(target, name)];
+    const hasChanged = installed.includes(name) && readFileSync(file, 'utf8') !== settings;
+    writeFileAtomically(file, settings, PUBLIC);
+    if (hasChanged && isServer(name))
+      out.line(`${file} has changed; restart that server to apply it`);
+  }
+}
+
+function isRole(name: string): boolean {
+  if (isServer(name)) return true;
+  return name.startsWith('user-') && validateUserName(name.slice('user-'.length)) === null;
+}
+
+/** Returns the names that earlier runs have installed. */
+function installedIn(target: string): string[] {
+  return (existsSync(target) ? readdirSync(target) : [])
+    .flatMap((file) => /^(.+)\.env$/.exec(file)?.[1] ?? [])
+    .filter((name) => isRole(name) && existsSync(filesOf(target, name).certFile));
 }
 
 /** Every missing component gets mode 0755, whatever the caller's umask is. */

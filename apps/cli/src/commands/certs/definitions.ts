@@ -16,15 +16,15 @@ export const CERTS_COMMANDS = localCommands('files', {
     words: ['dir', 'none'],
     load: certs,
   },
-  'certs install DIR NAME...': {
+  'certs install DIR [NAME...]': {
     summary: 'Installs certificates on this host, for systemd and for conclavectl',
     flags: CERTS_INSTALL,
     about: `NAME is member, gateway, discovery or user-USER. Copies its certificate and key, ca.crt and any
 revocation list from DIR, and writes the TLS settings to NAME.env. The systemd units read that file
-from /etc/conclave, and a shell can source a user's. Run it again to install renewed certificates.
+from /etc/conclave, and a shell can source a user's. Without NAME, it updates all installed ones.
 It changes nothing if DIR/ca.crt or the installed ca.crt does not verify a certificate, or if an
-unexpired CA or a revocation would be lost.`,
-    examples: ['certs install pki member user-root'],
+unexpired CA or a revocation would be lost. It reports the certificates that it does not replace.`,
+    examples: ['certs install pki member user-root', 'certs install pki'],
     words: ['dir', ['member', 'gateway', 'discovery', 'user-root']],
     load: certsFiles('certsInstall'),
   },

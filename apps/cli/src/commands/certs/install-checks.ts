@@ -103,6 +103,22 @@ export function requireInstalledCas(
   );
 }
 
+/** All servers on a host share ca.crt, so the new one must verify the certificates that stay in use. */
+export function requireOthersValid(
+  source: string,
+  target: string,
+  others: readonly string[],
+): void {
+  for (const name of others) {
+    const error = verificationError(target, name, source);
+    if (error === null || verificationError(target, name, target) !== null) continue;
+    throw new CertificateError(
+      `${error.message}; copy the new ${name}.crt and ${name}.key too, and omit the names to update every certificate ` +
+        `on this host. If that server no longer runs here, delete ${resolve(target, `${name}.env`)}. Nothing was changed`,
+    );
+  }
+}
+
 export async function requireInstalledRevocations(source: string, target: string): Promise<void> {
   const [from, to] = [listIn(source), listIn(target)];
   if (!existsSync(from) || !existsSync(to)) return;

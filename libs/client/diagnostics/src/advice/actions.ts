@@ -156,7 +156,7 @@ export const RENEW_CERTIFICATES = byType({}, (service) => {
   const renew = advice`renew the certificate with your CA or, on the host that has ca.key, with: ${sh('conclavectl certs renew DIR')}`;
   return {
     process: advice`${renew}; then replace the files (no restart is required)`,
-    systemd: advice`${renew}; then copy the files to each host, and run there: ${sh('conclavectl certs install DIR member user-root')}`,
+    systemd: advice`${renew}; then copy the files to each host, and run there: ${sh('conclavectl certs install DIR')}`,
     compose: advice`renew the certificates: ${ROLLING_UPDATE}`,
     'compose-hosts': advice`on that host, run: ${COMPOSE_UP}; if it has no pki/ca.key, first ${renew}, and copy the files to its pki`,
     helm: advice`if the chart generates the certificates, increase their revision: ${helmSet(service, 'tls.revision=N')}; otherwise, check cert-manager or update your Secret`,

@@ -51,7 +51,7 @@ export const GATEWAY_METRICS = [
 export const CONCLAVE_METRICS = [
   gauge(
     'conclave_tls_certificate_expiry_seconds',
-    'Expiry time of the TLS certificate of a listener, in seconds since the Unix epoch.',
+    'Expiry time of the TLS certificate for clients or peers, or of its CA if that is earlier, in seconds since the Unix epoch.',
     { port: null },
   ),
   gauge(

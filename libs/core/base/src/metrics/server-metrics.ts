@@ -22,6 +22,16 @@ export const SERVER_METRICS = [
     'conclave_server_gateways_last_seen_timestamp_seconds',
     'Unix time at which a gateway was last connected to this process, or 0 if none has been.',
   ),
+  gauge(
+    'conclave_server_gateway_certificate_expiry_seconds',
+    'Unix time at which a TLS certificate of a connected gateway, or its CA, expires.',
+    { gateway: null },
+  ),
+  gauge(
+    'conclave_server_gateway_tls_error',
+    "1 if a connected gateway's TLS files do not match this member's. The cause is unusable, untrusted, ca-missing or revocations-missing.",
+    { cause: null, gateway: null },
+  ),
   gauge('conclave_server_is_standby', 'Whether this member is a learner that runs with --standby.'),
   gauge(
     'conclave_standby_missing',

@@ -120,6 +120,10 @@ export class LinkNetwork implements PeerNetwork {
     return this.#host.gateways();
   }
 
+  gatewayCertificates(): ReturnType<LinkHost['gatewayCertificates']> {
+    return this.#host.gatewayCertificates();
+  }
+
   changed(): void {
     this.#host.changed();
   }

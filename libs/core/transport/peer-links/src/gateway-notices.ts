@@ -12,6 +12,8 @@ export const Notice = {
   IGNORE: '/conclave.Link/Ignore',
   /** The gateway is overloaded. The fields are `type`, `client` and `share`, as in `BusiestClientGauge`. */
   OVERLOAD: '/conclave.Link/Overload',
+  /** The gateway uses TLS. `certificates-notice.ts` has the fields. */
+  CERTIFICATES: '/conclave.Link/Certificates',
 } as const;
 
 /** Null if the notice does not apply. */

@@ -3,6 +3,7 @@ export { type Beat, SharedBeats, startBeat } from './beat.js';
 export { FrameSocket, SOCKET_LIMITS } from './frame-socket.js';
 export { readClientHello, refusal } from './handshake.js';
 export { Dialer, type LinkPorts, dialTarget } from './dialer.js';
+export { certificatesNotice, gatewayTlsError } from './certificates-notice.js';
 export { Notice, type NoticeFields, notifier } from './gateway-notices.js';
 export { LinkHost } from './link-host.js';
 export { LinkServer } from './link-server.js';

@@ -18,7 +18,7 @@ import { MuxServer } from '@conclave/call-mux';
 import type { LinkPorts } from './dialer.js';
 import { whenDrained } from './drain.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
-import { Notice, withNotice } from './gateway-notices.js';
+import { Notice, type NoticeFields, withNotice } from './gateway-notices.js';
 import { LinkVersion, withTimelineIfSupported } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 
@@ -36,6 +36,7 @@ export class LinkHost {
   /** The protocol version of each link. */
   readonly #links = new Map<MuxServer, number>();
   readonly #gateways = new Map<MuxServer, Omit<GatewayLink, 'connectedMs'> & { sinceMs: number }>();
+  readonly #certificates = new WeakMap<MuxServer, NoticeFields>();
   /** The table that was last sent on each link. */
   readonly #priorities = new WeakMap<MuxServer, MembersFrame['priorities']>();
   readonly #toGateways: ProbeSeries;
@@ -62,6 +63,14 @@ export class LinkHost {
     });
   }
 
+  /** Lists the descriptions that the connected gateways have sent of their TLS files. */
+  gatewayCertificates(): { gateway: string; notice: NonNullable<NoticeFields> }[] {
+    return [...this.#gateways].flatMap(([link, { name, address }]) => {
+      const notice = this.#certificates.get(link);
+      return notice ? { gateway: `${name} at ${address}`, notice } : [];
+    });
+  }
+
   accepted(socket: FrameSocket, hello: Hello, peer: string): FrameSocketEvents {
     const name = hello.role === 'member' ? `member ${hexId(hello.from)}` : `gateway ${hello.name}`;
     if (hello.role === 'gateway') socket.sentBytes = this.#toGateways;
@@ -74,6 +83,9 @@ export class LinkHost {
     handler = withNotice(handler, Notice.OVERLOAD, (fields) => {
       if (fields === null) busiest.clear();
       else busiest.set(fields['type'] ?? '', fields['client'] ?? '', Number(fields['share']));
+    });
+    handler = withNotice(handler, Notice.CERTIFICATES, (fields) => {
+      this.#certificates.set(link, fields);
     });
     const link: MuxServer = new MuxServer(
       socket,

@@ -47,6 +47,15 @@ async function request(listener: TlsFiles, options: DialTlsOptions): Promise<str
 }
 
 linuxOnly(withOpenSsl(describe))("the host's store", () => {
+  test('is extended for servers by a CA that NODE_EXTRA_CA_CERTS gets later', async () => {
+    const extra = `${host.cert}.rotated`;
+    copyFileSync(host.cert, extra);
+    trustHostStore({ ...NO_STORE, NODE_EXTRA_CA_CERTS: extra });
+    expect(await request(files(byOther), {})).not.toBe('served');
+    copyFileSync(other.cert, extra);
+    expect(await request(files(byOther), {})).toBe('served');
+  });
+
   test('vouches for a server only if no CA is configured', async () => {
     const dialer = (more = {}) => new Tls(files(byHost, more)).dialOptions('127.0.0.1');
     expect(await request(files(byHost), {})).toBe('served');

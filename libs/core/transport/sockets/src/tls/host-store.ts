@@ -24,11 +24,26 @@ const FILE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Null until a program enables the store. An application that uses the SDK keeps Node's rules. */
 let loadAnchors: (() => readonly Certificate[]) | null = null;
+let loadRotated: (() => readonly Certificate[]) | null = null;
 
 /** Makes all connections of this process that have no CA file trust the host's store. */
 export function trustHostStore(env: NodeJS.ProcessEnv = process.env): void {
   let anchors: readonly Certificate[] | undefined;
   loadAnchors = () => (anchors ??= parseAnchors(readHostStore(env)));
+  const extra = env['NODE_EXTRA_CA_CERTS'];
+  const initial = extra ? readText(extra) : '';
+  loadRotated = () => {
+    const text = extra ? readText(extra) : '';
+    return text === initial ? [] : parseAnchors([text]);
+  };
+}
+
+/**
+ * Returns the CAs of `NODE_EXTRA_CA_CERTS` if that file has changed. Node.js reads it only once, so a CA
+ * rotation would cut a running server off from its discovery service.
+ */
+export function rotatedAnchors(): readonly Certificate[] {
+  return loadRotated?.() ?? [];
 }
 
 /** Returns no anchors if the host has no store, or if `trustHostStore` was not called. */

@@ -17,6 +17,7 @@ import {
 import { readFileSync, statSync } from 'node:fs';
 import { ConclaveError, NO_PROBE, type Probe, type TlsFiles } from '@conclave/base';
 import { checkAllowedNames, checkHost } from '../x509/certificate-rules.js';
+import { chainExpiryMs } from '../x509/chain-expiry.js';
 import { openSslCiphers } from './cipher-suites.js';
 import { namePlaceholders, withIssuers } from './context-certificates.js';
 import { pemBlocks } from '../x509/der.js';
@@ -50,6 +51,16 @@ export interface TlsContext {
   readonly anchors: Trust['anchors'];
 }
 
+/** What the next handshake would use. */
+export interface TlsState extends Trust {
+  /** The certificates that are presented when dialing, leaf first. */
+  readonly chain: readonly Certificate[];
+  /** When a certificate or its CA expires, or `Infinity`. */
+  readonly expiryMs: number;
+}
+
+type LoadedContext = TlsContext & Omit<TlsState, 'revoked'>;
+
 /** How long a mismatched certificate and key are treated as a rotation in progress. */
 const ROTATION_GRACE_MS = 10_000;
 const MISMATCH = 'ERR_OSSL_X509_KEY_VALUES_MISMATCH';
@@ -60,10 +71,11 @@ export class Tls {
   /** Whether clients must present a certificate. A trusted CA file implies this. */
   readonly requiresClientCertificate: boolean;
   readonly #probe: Probe;
+  readonly #label: string;
   readonly #anyServer: boolean;
   readonly #srvDomain: string | null;
-  readonly #listening: TlsFileLoader<TlsContext>;
-  readonly #dialing: TlsFileLoader<TlsContext>;
+  readonly #listening: TlsFileLoader<LoadedContext>;
+  readonly #dialing: TlsFileLoader<LoadedContext>;
   readonly #revoked: TlsFileLoader<ReadonlySet<bigint>> | null;
 
   /** Throws a `TlsError` that names the file if one is unusable. */
@@ -71,16 +83,15 @@ export class Tls {
     this.files = files;
     this.requiresClientCertificate = files.clientCertAuth || files.trustedCaFile !== '';
     this.#probe = settings.probe ?? NO_PROBE;
+    this.#label = settings.label ?? '';
     this.#anyServer = settings.anyServer ?? false;
     this.#srvDomain = settings.srvDomain ?? null;
     const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile } = files;
     const clientPair: readonly [string, string] =
       clientCertFile === '' ? [certFile, keyFile] : [clientCertFile, clientKeyFile];
     this.#listening = new TlsFileLoader([certFile, keyFile, trustedCaFile], this.#probe, (read) => {
-      const secrets = this.#reportExpiry(
-        contextOptions(files, [certFile, keyFile], read),
-        settings.label ?? '',
-      );
+      const secrets = contextOptions(files, [certFile, keyFile], read);
+      if (read[0]) this.#warnIfOutOfDate(read[0]);
       const anchors = loadAnchors(trustedCaFile, read[2]);
       const secureContext = createSecureContext({
         ...secrets,
@@ -91,7 +102,7 @@ export class Tls {
         // Resumption would skip verification, and renegotiation could replace the certificate.
         secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
       });
-      return { anchors, secureContext };
+      return withChain({ anchors, secureContext }, read[0]);
     });
     this.#dialing = new TlsFileLoader([...clientPair, trustedCaFile], this.#probe, (read) => {
       const secrets = contextOptions(files, clientPair, read);
@@ -103,7 +114,7 @@ export class Tls {
         ...(anchors && { ca: [] }),
         secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
       });
-      return { anchors, secureContext };
+      return withChain({ anchors, secureContext }, read[0]);
     });
     this.#revoked =
       crlFile === ''
@@ -114,26 +125,37 @@ export class Tls {
     this.#revoked?.loadOrThrow();
     if (certFile !== '') this.#listening.loadOrThrow();
     this.#dialing.loadOrThrow();
+    if (this.#label !== '') this.refresh();
   }
 
-  /** Exports the local certificate's expiry time, and warns if it is not currently valid. */
-  #reportExpiry(secrets: SecureContextOptions, label: string): SecureContextOptions {
-    const { cert } = secrets;
-    if (cert === undefined) return secrets;
-    const { validFrom, validTo } = new X509Certificate(cert as Buffer);
-    const [from, to] = [Date.parse(validFrom), Date.parse(validTo)];
-    if (label !== '') {
-      this.#probe.gauge('conclave_tls_certificate_expiry_seconds', to / 1_000, { port: label });
+  /**
+   * Loads changed files and updates the expiry metric. Servers call this periodically, because a port may
+   * have no handshake for months. Returns null while a file is unusable.
+   */
+  refresh(): TlsState | null {
+    const dialing = this.#dialing.get();
+    const listening = this.files.certFile === '' ? dialing : this.#listening.get();
+    if (dialing === null || listening === null) return null;
+    const expiryMs = Math.min(dialing.expiryMs, listening.expiryMs);
+    if (this.#label !== '' && expiryMs !== Infinity) {
+      this.#probe.gauge('conclave_tls_certificate_expiry_seconds', expiryMs / 1_000, {
+        port: this.#label,
+      });
     }
+    const revoked = this.#revoked === null ? NONE : this.#revoked.get();
+    return revoked && { anchors: dialing.anchors, chain: dialing.chain, expiryMs, revoked };
+  }
+
+  #warnIfOutOfDate(cert: Buffer): void {
+    const { validFrom, validTo } = new X509Certificate(cert);
     const nowMs = Date.now();
-    if (nowMs >= from && nowMs < to) return secrets;
+    if (nowMs >= Date.parse(validFrom) && nowMs < Date.parse(validTo)) return;
     const fields = { file: this.files.certFile, 'valid-from': validFrom, 'valid-to': validTo };
     this.#probe.log(
       'warn',
       'the local certificate has expired or is not yet valid; clients will reject it',
       fields,
     );
-    return secrets;
   }
 
   /** Returns the context for a listener's next handshake, or null while a file is unusable. */
@@ -174,6 +196,11 @@ export class Tls {
       verifyServer: (socket) => checkHost(this.verify(socket, 'server', context), host),
     };
   }
+}
+
+function withChain(context: TlsContext, cert: Buffer | null | undefined): LoadedContext {
+  const chain = cert ? parseAnchors([cert]) : [];
+  return { ...context, chain, expiryMs: chainExpiryMs(chain, context.anchors ?? []) };
 }
 
 interface LoadFailure {

@@ -1,7 +1,7 @@
 /** Verifies the peer of a completed TLS handshake. Every listener and every dialer uses this. */
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 
-import { hostAnchors } from './host-store.js';
+import { hostAnchors, rotatedAnchors } from './host-store.js';
 import { nativeTls, peerLeaf, PresentedChains } from './peer-chain.js';
 import {
   AccessError,
@@ -75,7 +75,7 @@ export function verifyPeer(
  */
 export function defaultAnchors(socket: TLSSocket, purpose: Purpose): Trust['anchors'] {
   if (purpose === 'server' && !nativeTls(socket).verifyError()) return null;
-  const anchors = hostAnchors();
+  const anchors = purpose === 'server' ? [...rotatedAnchors(), ...hostAnchors()] : hostAnchors();
   return anchors.length > 0 ? anchors : null;
 }
 
