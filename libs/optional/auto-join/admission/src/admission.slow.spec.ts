@@ -148,6 +148,14 @@ test('a permanent learner stays one through repeated repairs', () => {
   expect(ids.add(host.id).size).toBe(4);
 });
 
+test('a new member that a dead one blocks reports the flag that would replace it', () => {
+  cluster.crash(follower());
+  cluster.advance(10_000);
+  const host = cluster.start(4);
+  cluster.advance(10_000);
+  expect(host.reason).toContain('set --replace-dead-after');
+});
+
 describe('with --replace-dead-after', () => {
   const without = (number: number): string[] => THREE.filter((name) => name !== `m${number}`);
   beforeEach(() => void (cluster = JoinCluster.running(3, 20_000)));

@@ -306,5 +306,8 @@ function hasForked({ id }: MemberRecord): string {
 function explain(code: ApiErrorCode): string {
   if (code === 'dropped') return 'the cluster changed during the request';
   if (code !== 'unhealthy-cluster') return failureOf(code).message;
-  return 'too few voting members have been connected for 5 s to form a quorum after the change';
+  return (
+    'too few voting members have been connected for 5 s to form a quorum after the change; if a member of ' +
+    'another name is permanently lost, remove it with `conclavectl member remove`, or set --replace-dead-after on all members'
+  );
 }

@@ -7,6 +7,9 @@ import { sharesUrl } from '../join/join-rule.js';
 import type { ContactReply } from '../join/messages.js';
 import type { ConfiguredMember, ConfiguredMembers } from './facts.js';
 
+const RESTORE_ELSEWHERE =
+  'To restore on other machines, delete the discovery token and create it again (see "Restore on new machines" in docs/guides/operators/discovery.md)';
+
 /** `hasConsented`: only other members keep this one from bootstrapping. Returns null without advice. */
 export function bootstrapAdvice(
   { members, source = 'flags', publishedId = null, obstacle }: ConfiguredMembers,
@@ -16,6 +19,10 @@ export function bootstrapAdvice(
   const isUnreachable = ({ peerURLs }: ConfiguredMember): boolean =>
     replies.some((one) => one.reply.type === 'unreachable' && sharesUrl(one.peerURLs, peerURLs));
   const absent = members.filter(isUnreachable);
+  const areAllAbsent = absent.length > 0 && absent.length === members.length;
+  if (areAllAbsent && publishedId !== null && !hasConsented) {
+    return `start the members that the discovery token lists. ${RESTORE_ELSEWHERE}`;
+  }
   if (absent.length === 0 || !(hasConsented || obstacle)) return obstacle?.advice ?? null;
   const label = ({ name, peerURLs }: ConfiguredMember): string =>
     source === 'dns' ? peerURLs.join() : `"${name}" at ${peerURLs.join()}`;
@@ -28,8 +35,8 @@ export function bootstrapAdvice(
     return `${ifLost}, restart the other members with \`--initial-cluster ${shellWord(list.join())}\`, and add replacements later`;
   }
   if (publishedId !== null) {
-    return `${start}, or a replacement with the same name and peer URL. To restore on other machines, start all members with a new discovery token`;
+    return `${start}, or a replacement with the same name and peer URL. ${RESTORE_ELSEWHERE}`;
   }
   const commands = absent.map(({ deleteCommand = '' }) => `\`${deleteCommand}\``).join(' and ');
-  return `${ifLost}, delete the ${absent.length === 1 ? 'registration' : 'registrations'} with ${commands}. A waiting or new member then registers instead`;
+  return `${ifLost}, delete the ${absent.length === 1 ? 'registration' : 'registrations'} with ${commands}. A waiting or new member then registers instead${areAllAbsent ? `. ${RESTORE_ELSEWHERE}` : ''}`;
 }
