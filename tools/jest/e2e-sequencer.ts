@@ -9,6 +9,7 @@ export const LONGEST_FILES = [
   'kubernetes/helm-chart.spec.ts',
   'membership/recovery-procedures.spec.ts',
   'docs/production.spec.ts',
+  'docs/autoscaling.spec.ts',
   'release/install.spec.ts',
   'kubernetes/control-plane.spec.ts',
   'backup/s3.spec.ts',

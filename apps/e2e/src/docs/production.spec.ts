@@ -1,16 +1,39 @@
 /**
- * Follows the production guide on three hosts, and then the emergency procedures. Each test starts from the
- * previous one's result, and each block is pasted twice. The hosts are directories and processes, or with
- * `SYSTEMD_ROOT`, containers that run systemd (`.ci/run --long systemd`).
+ * Follows the guides for production, discovery and gateways on three hosts, and then the emergency
+ * procedures. Each test starts from the previous one's result, and each block is pasted twice. The hosts are
+ * directories and processes, or with `SYSTEMD_ROOT`, containers that run systemd (`.ci/run --long systemd`).
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { Client, prefix as keysWith } from '@conclave/sdk';
+import { Client } from '@conclave/sdk';
 import { exhaustiveOnly, isExhaustive } from '@conclave/testkit/exhaustive';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { codeBlocks } from '../testing/doc-blocks.js';
 import { containerSite } from '../testing/hosts/container-site.js';
+import {
+  DISCOVERY,
+  EMERGENCIES,
+  GATEWAYS,
+  SECURITY,
+  SETUP,
+  SETUP_STEPS,
+  follow,
+  hostsOf,
+  read,
+  repeat,
+  run,
+  withDiscovery,
+} from '../testing/hosts/manual.js';
 import { processSite } from '../testing/hosts/process-site.js';
+import {
+  ADD_SERVICE,
+  type UserTls,
+  expectGatewaysServe,
+  gatewayUrls,
+  userTls,
+  whileWriting,
+  withBystanders,
+} from '../testing/hosts/services.js';
 import type { Host, Site } from '../testing/hosts/site.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import {
@@ -34,20 +57,7 @@ import {
   followClientAdvice,
 } from '../testing/recovery/follow-advice.js';
 
-const SETUP = 'docs/guides/operators/production.md';
-const EMERGENCIES = 'docs/guides/operators/emergencies.md';
-const SECURITY = 'docs/guides/operators/security.md';
-const SETUP_STEPS = [
-  '1. Create the certificates and the backup key',
-  '2. Install the package and the keys',
-  '3. Configure and start the members',
-  '4. Enable authentication',
-];
 const SYSTEMD_ROOT = process.env['SYSTEMD_ROOT'];
-/** The errors with which a second paste may end. */
-const ALREADY_DONE = /lacks member\.key/;
-/** The exit code of `doctor` is ignored, because a busy machine causes warnings. */
-const DOCTOR = /^conclavectl doctor(.*\\\n)*.*/m;
 const OLD_RELEASE = SYSTEMD_ROOT === undefined ? RELEASE_0_4 : RELEASE_0_5;
 /** Only a cluster that an earlier release has bootstrapped can be downgraded. */
 const OLD_BUILD =
@@ -57,65 +67,18 @@ let site: Site;
 let [n1, n2, n3, workstation] = [] as unknown as [Host, Host, Host, Host];
 let hosts: readonly Host[] = [];
 let greeting = 'hello';
+let hasGateways = false;
 
 beforeAll(async () => {
   site = await (SYSTEMD_ROOT === undefined ? processSite() : containerSite(SYSTEMD_ROOT));
   ({ hosts, workstation } = site);
   [n1, n2, n3] = site.hosts;
 });
+afterEach(() => (hasGateways ? expectGatewaysServe(site, greeting) : undefined));
 afterAll(() => site.stop());
 
 /** Defines a test that needs the real systemd, or too much time for every run. */
 const systemdTest = SYSTEMD_ROOT === undefined ? () => undefined : test;
-
-function read(host: Host, file: string): Buffer {
-  return fs.readFileSync(join(host.root, file));
-}
-
-/** Returns the output, or rejects if any command fails. */
-async function run(host: Host, script: string): Promise<string> {
-  const { code, stdout, stderr } = await host.shell(`set -e\n${script.replace(DOCTOR, '$& || :')}`);
-  if (code !== 0) throw new Error(`${script}\nexited with ${code}: ${stdout}${stderr}`);
-  return stdout + stderr;
-}
-
-/** Returns the hosts that the first line of a block names. */
-function hostsOf(block: string): readonly Host[] {
-  const where = /^# On (.*)/.exec(block)?.[1] ?? '';
-  const named = {
-    'the workstation': [workstation],
-    'every host': hosts,
-    'n2 and n3': [n2, n3],
-    n1: [n1],
-    n3: [n3],
-  }[where];
-  if (named === undefined) throw new Error(`no host is named in ${block}`);
-  return named;
-}
-
-/** Pastes a block that has already succeeded. */
-async function repeat(block: string): Promise<string> {
-  const script = block.replace(DOCTOR, '$& || :');
-  const results = await Promise.all(hostsOf(block).map((host) => host.shell(script)));
-  expect(results.filter(({ code, stderr }) => code !== 0 && !ALREADY_DONE.test(stderr))).toEqual(
-    [],
-  );
-  return results.map(({ stdout }) => stdout).join('');
-}
-
-/** Runs each shell block of a section twice, and returns the output. */
-async function follow(
-  page: string,
-  heading: string,
-  edit = (block: string) => block,
-): Promise<string> {
-  let output = '';
-  for (const block of codeBlocks(page, 'sh', heading).map(edit)) {
-    output += (await Promise.all(hostsOf(block).map((host) => run(host, block)))).join('');
-    output += await repeat(block);
-  }
-  return output;
-}
 
 function admin(args: string, host = n1): Promise<string> {
   return run(host, `. /etc/conclave/admin.env; conclavectl ${args}`);
@@ -128,34 +91,6 @@ function directories(): string[][] {
 
 function statusOf(host: Host): Promise<string> {
   return run(host, 'systemctl show --property ActiveState,NRestarts,StatusText conclave-node');
-}
-
-/** Writes during `action`, each time on a new connection. No write may fail or be lost. */
-async function whileWriting(
-  prefix: string,
-  connect: () => Client,
-  action: () => Promise<void>,
-): Promise<void> {
-  const errors: string[] = [];
-  let count = 0;
-  const stopped = new AbortController();
-  const writing = async (): Promise<void> => {
-    while (!stopped.signal.aborted) {
-      const client = connect();
-      await client.kv.put(`${prefix}${count++}`, '').catch((error) => errors.push(String(error)));
-      client.close();
-    }
-  };
-  await Promise.all([writing(), action().finally(() => stopped.abort())]);
-  expect(errors).toEqual([]);
-  expect(count).toBeGreaterThan(3);
-  const reader = connect();
-  expect(await reader.kv.count(keysWith(prefix)).finally(() => reader.close())).toBe(count);
-}
-
-function appTls(user = 'app'): { ca: Buffer; cert: Buffer; key: Buffer } {
-  const file = (name: string): Buffer => read(workstation, `root/pki/${name}`);
-  return { ca: file('ca.crt'), cert: file(`user-${user}.crt`), key: file(`user-${user}.key`) };
 }
 
 function endpoints(scheme = 'https'): string[] {
@@ -188,15 +123,15 @@ async function write(value: string): Promise<void> {
 }
 
 test('the setup gives a cluster with TLS, authentication and a backup', async () => {
-  for (const step of SETUP_STEPS.slice(0, 2)) await follow(SETUP, step);
+  for (const step of SETUP_STEPS.slice(0, 2)) await follow(site, SETUP, step);
   if (OLD_BUILD !== null) {
     await bundleRelease(OLD_RELEASE);
     for (const host of hosts) host.install(OLD_BUILD);
   }
-  for (const step of SETUP_STEPS.slice(2)) await follow(SETUP, step);
+  for (const step of SETUP_STEPS.slice(2)) await follow(site, SETUP, step);
   if (OLD_BUILD !== null) await restartWith('node');
   await expectHealthy();
-  const report = await follow(SETUP, '5. Check the cluster and the backup');
+  const report = await follow(site, SETUP, '5. Check the cluster and the backup');
   expect(report).toContain(': 3 members');
   expect(report).not.toMatch(/open-to-all|no-backup|mixed-tls|localhost-urls/);
   const asApp = '--cacert pki/ca.crt --cert pki/user-app.crt --key pki/user-app.key';
@@ -205,10 +140,35 @@ test('the setup gives a cluster with TLS, authentication and a backup', async ()
     `conclavectl get other --endpoints https://10.0.0.1:2379 ${asApp}`,
   );
   await expect(outside).rejects.toThrow('permission denied');
-  expect(await follow('docs/guides/operators/troubleshooting.md', 'Preview a start')).toContain(
-    'plan: continue',
-  );
+  expect(
+    await follow(site, 'docs/guides/operators/troubleshooting.md', 'Preview a start'),
+  ).toContain('plan: continue');
 });
+
+test('discovery and two gateways are added', async () => {
+  await follow(site, DISCOVERY, 'Install the service');
+  await follow(site, GATEWAYS, 'Run gateways');
+  await run(n1, ADD_SERVICE);
+  hasGateways = true;
+  // The containers keep --initial-cluster, and n1's gateway keeps --endpoints, so that both forms are tested.
+  if (SYSTEMD_ROOT !== undefined) return;
+  const useDiscovery = (host: Host, unit: string): Promise<string> => {
+    const settings = String(read(host, `etc/default/${unit}`)).replaceAll(host.root, '');
+    const save = `cat > /etc/default/${unit} <<EOF\n${withDiscovery(site, settings)}EOF`;
+    return run(host, `${save}\nsystemctl restart ${unit}`);
+  };
+  for (const host of hosts) await useDiscovery(host, 'conclave-node');
+  await useDiscovery(n2, 'conclave-gateway');
+  await untilDoctor(/gateways: 2 connected/);
+});
+
+/** Waits until the report of `doctor` matches, or no longer does. */
+function untilDoctor(pattern: RegExp, matches = true): Promise<void> {
+  return until(`doctor ${matches ? 'reports' : 'omits'} ${pattern}`, async () => {
+    const report = await admin('doctor || :');
+    return report.includes(': 3 members') && pattern.test(report) === matches;
+  });
+}
 
 testWithPrograms('promtool')(
   'Prometheus accepts the configuration and can reach its targets',
@@ -231,42 +191,58 @@ testWithPrograms('promtool')(
   },
 );
 
-test('the console accepts the exported certificate, also after a renewal', async () => {
-  const installed = (): string => read(n1, 'etc/conclave/member.crt').toString();
-  const before = installed();
-  await follow(EMERGENCIES, 'Renew the certificates');
-  expect(installed()).not.toBe(before);
-  const passphrase = /.*password (\w+)/s.exec(await follow(SETUP, '7. Open the console'))?.[1];
-  const browser = { ca: appTls().ca, pfx: read(workstation, 'root/pki/user-root.p12'), passphrase };
+test('a change is undone from the backup after the space was freed', async () => {
+  await write('mistake');
+  expect(await follow(site, EMERGENCIES, 'Free database space')).toContain('compacted revision 4');
+  await follow(site, EMERGENCIES, 'Undo a change');
+  greeting = 'hello';
+  await expectHealthy();
+});
+
+test('a renewal ends the warnings for members and gateways', () =>
+  withBystanders(site, async () => {
+    await follow(site, EMERGENCIES, 'Renew the certificates', (block) =>
+      block.replace('renew pki', '$& --days 5'),
+    );
+    await untilDoctor(/certificate-ends: gateway .* expires in 4 days/);
+    await follow(site, EMERGENCIES, 'Renew the certificates');
+    await untilDoctor(/certificate-ends/, false);
+  }));
+
+test('the console accepts the exported certificate', async () => {
+  const passphrase = /.*password (\w+)/s.exec(
+    await follow(site, SETUP, '7. Open the console'),
+  )?.[1];
+  const browser = {
+    ca: userTls(site).ca,
+    pfx: read(workstation, 'root/pki/user-root.p12'),
+    passphrase,
+  };
   const url = site.url('https://10.0.0.1:2379/console/');
   expect((await httpGet(url, browser)).status).toBe(200);
   expect((await httpGet(url, { ca: browser.ca })).status).toBe(0);
 });
 
-test('a change is undone from the backup after the space was freed', async () => {
-  await write('mistake');
-  expect(await follow(EMERGENCIES, 'Free database space')).toContain('compacted revision 4');
-  await follow(EMERGENCIES, 'Undo a change');
-  greeting = 'hello';
-  await expectHealthy();
-});
-
 test('the CA is rotated while a client writes', async () => {
-  const old = appTls();
+  const old = userTls(site);
   let tls = old;
   const connect = (): Client => new Client({ endpoints: endpoints(), tls });
-  await whileWriting('app/ca/', connect, async () => {
+  const rotate = async (deploy: () => void): Promise<void> => {
     for (const stage of ['trust', 'issue', 'retire']) {
       const flag = stage === 'retire' ? ' --replace-ca' : '';
-      await follow(SECURITY, 'Rotate the CA', (block) =>
+      await follow(site, SECURITY, 'Rotate the CA', (block) =>
         block.replace('--stage trust', `--stage ${stage}`).replace(' && rm', `${flag}$&`),
       );
-      tls = appTls();
+      tls = userTls(site);
+      deploy();
     }
-  });
-  const health = site.url('https://10.0.0.1:2379/health');
-  expect((await httpGet(health, tls)).status).toBe(200);
-  expect((await httpGet(health, { ...old, ca: tls.ca })).status).toBe(0);
+  };
+  await whileWriting('app/ca/', connect, () => withBystanders(site, rotate));
+  for (const url of [...endpoints(), ...gatewayUrls(site)]) {
+    expect((await httpGet(`${url}/health`, tls)).status).toBe(200);
+    expect((await httpGet(`${url}/health`, { ...old, ca: tls.ca })).status).toBe(0);
+  }
+  await untilDoctor(/gateway-tls/, false);
 });
 
 (SYSTEMD_ROOT === undefined ? exhaustiveOnly(test) : test)(
@@ -286,15 +262,19 @@ test('the CA is rotated while a client writes', async () => {
 
 test('a dead member is replaced', async () => {
   const before = await admin('member list');
-  await n3.crash();
-  const [block = ''] = codeBlocks(EMERGENCIES, 'sh', 'Replace a dead member');
-  expect(await run(n3, block)).toContain('nothing to do: n3 is a member of the running cluster');
-  await n3.crash();
-  await run(n3, `rm -r /var/lib/conclave/data/member/${OLD_BUILD === null ? 'raft' : 'log'}`);
-  expect(await run(n3, block)).toContain('n3 is prepared');
-  expect(directories()[2]).toEqual(['member', expect.stringMatching(/^member\.saved-/)]);
-  await write('replaced');
+  await withBystanders(site, async () => {
+    await n3.crash();
+    const [block = ''] = codeBlocks(EMERGENCIES, 'sh', 'Replace a dead member');
+    expect(await run(n3, block)).toContain('nothing to do: n3 is a member of the running cluster');
+    await n3.crash();
+    await run(n3, `rm -r /var/lib/conclave/data/member/${OLD_BUILD === null ? 'raft' : 'log'}`);
+    expect(await run(n3, block)).toContain('n3 is prepared');
+    expect(directories()[2]).toEqual(['member', expect.stringMatching(/^member\.saved-/)]);
+    await write('replaced');
+  });
   expect(await admin('member list')).not.toBe(before);
+  // The leader has not restarted since the CA was rotated.
+  if (SYSTEMD_ROOT === undefined) await untilDoctor(/discovery: membership published/);
 });
 
 systemdTest(
@@ -330,7 +310,7 @@ systemdTest('a removed member is not restarted', async () => {
   expect(status).toContain('ActiveState=failed');
   expect(status).toContain('NRestarts=0');
   expect(status).toContain('StatusText=the member has been permanently removed');
-  await follow(EMERGENCIES, 'Replace a dead member');
+  await follow(site, EMERGENCIES, 'Replace a dead member');
   await expectHealthy();
 });
 
@@ -353,15 +333,15 @@ async function crashFollowersOfN1(): Promise<void> {
 test('the cluster continues from one survivor, and a repetition changes nothing', async () => {
   await crashFollowersOfN1();
   await n1.crash();
-  const report = await follow(EMERGENCIES, 'Compare the remaining copies');
+  const report = await follow(site, EMERGENCIES, 'Compare the remaining copies');
   expect(report).toMatch(/data: term .*newest \(data directory of n1[^]*the backup: term/);
-  await follow(EMERGENCIES, 'Continue from one survivor');
+  await follow(site, EMERGENCIES, 'Continue from one survivor');
   await expectHealthy();
   await write('continued');
 
   const before = await state();
   const [, ...steps] = codeBlocks(EMERGENCIES, 'sh', 'Continue from one survivor');
-  for (const step of steps) expect(await repeat(step)).toContain('nothing to do');
+  for (const step of steps) expect(await repeat(site, step)).toContain('nothing to do');
   expect(await state()).toEqual(before);
 });
 
@@ -426,9 +406,9 @@ test('the continuous backup is restored on empty hosts', async () => {
   await write('later');
   await Promise.all(hosts.map((host) => host.crash()));
   await everywhere('rm -r /var/lib/conclave/data');
-  await follow(EMERGENCIES, 'Restore a backup');
+  await follow(site, EMERGENCIES, 'Restore a backup');
   await expectHealthy();
-  expect(await repeat(RESTORE)).toContain('nothing to do');
+  expect(await repeat(site, RESTORE)).toContain('nothing to do');
 });
 
 test('a backup file is restored once, over running members', async () => {
@@ -470,11 +450,11 @@ test('a repeated setup replaces no key and no setting', async () => {
   ];
   const before = files();
   const blocks = SETUP_STEPS.slice(0, 3).flatMap((step) => codeBlocks(SETUP, 'sh', step));
-  for (const block of blocks) await repeat(block);
+  for (const block of blocks) await repeat(site, block);
   expect(files()).toEqual(before);
 
   await run(workstation, 'mv pki/backup.key lost.key');
-  await repeat(blocks[0] ?? '');
+  await repeat(site, blocks[0] ?? '');
   expect((await n1.shell(blocks[1] ?? '')).stdout).toContain('differ');
   await run(workstation, 'mv lost.key pki/backup.key');
   expect(files()).toEqual(before);
@@ -489,7 +469,7 @@ async function restartWith(build: MemberBuild): Promise<void> {
 }
 
 test('withdrawn access stays withdrawn', async () => {
-  const certificates = new Map<string, ReturnType<typeof appTls>>();
+  const certificates = new Map<string, UserTls>();
   const save = (name: string, text: string) =>
     fs.writeFileSync(join(n1.root, 'etc/conclave', name), text);
   for (const [name, password] of Object.entries(PASSWORD_FILES)) save(name, password);
@@ -501,15 +481,19 @@ test('withdrawn access stays withdrawn', async () => {
     conclavectl: (...args) => admin(args.join(' ')),
     async issue(users) {
       await run(workstation, `conclavectl certs renew pki --users ${users.join()}`);
-      for (const user of users) certificates.set(user, appTls(user));
+      for (const user of users) certificates.set(user, userTls(site, user));
     },
     async revoke(user) {
       for (const block of codeBlocks(SECURITY, 'sh', 'Revoke a certificate'))
-        for (const host of hostsOf(block)) await run(host, block.replace('pki ann', `pki ${user}`));
+        for (const host of hostsOf(site, block))
+          await run(host, block.replace('pki ann', `pki ${user}`));
       await restartWith('node');
+      await untilDoctor(/gateway-tls: .* revocation list/);
+      for (const host of [n1, n2]) await run(host, 'systemctl restart conclave-gateway');
+      await untilDoctor(/gateway-tls/, false);
     },
     get: (key, { certificate, user }) =>
-      readKeyAs(endpoints(), key, certificates.get(certificate)!, user),
+      readKeyAs([...endpoints(), ...gatewayUrls(site)], key, certificates.get(certificate)!, user),
     disturbances: {
       'a reboot': { run: () => n1.reboot() },
       ...((isExhaustive || SYSTEMD_ROOT !== undefined) && {
@@ -535,20 +519,21 @@ test('withdrawn access stays withdrawn', async () => {
 });
 
 systemdTest('a plaintext cluster with data turns on TLS while a client writes', async () => {
-  const plaintext = `systemctl stop conclave-node
+  hasGateways = false;
+  const plaintext = `systemctl stop conclave-gateway conclave-node
     rm -r /var/lib/conclave/data /etc/conclave/member.env
     sed -i 's/https:/http:/g; /^ETCD_BACKUP/d' /etc/default/conclave-node`;
   await Promise.all(hosts.map((host) => run(host, plaintext)));
   await Promise.all(hosts.map((host) => run(host, 'systemctl start conclave-node')));
   await run(n1, 'conclavectl put app/greeting plain --endpoints http://10.0.0.1:2379');
-  await follow(EMERGENCIES, 'Renew the certificates');
+  for (const step of SETUP_STEPS.slice(0, 2)) await follow(site, SETUP, step);
 
   const [both = '', onlyTls = ''] = codeBlocks(SECURITY, 'sh', 'Enable TLS in a running cluster');
   const inTurn = async (block: string): Promise<void> => {
     for (const host of hosts.flatMap((one) => [one, one])) await run(host, block);
   };
   const plainClient = (): Client => new Client({ endpoints: endpoints('http') });
-  const tlsClient = (): Client => new Client({ endpoints: endpoints(), tls: appTls() });
+  const tlsClient = (): Client => new Client({ endpoints: endpoints(), tls: userTls(site) });
   await whileWriting('app/plain/', plainClient, () => inTurn(both));
   await whileWriting('app/tls/', tlsClient, () => inTurn(onlyTls));
   await until('all URLs use TLS', async () => !(await admin('member list')).includes('http:'));
