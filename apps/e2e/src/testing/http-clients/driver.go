@@ -28,7 +28,9 @@ func compete() {
 			key := fmt.Sprint(lockKey, ".fenced/", lock.Token)
 			err := lock.Put(background, key, "")
 			time.Sleep(500 * time.Millisecond)
-			if lock.Delete(background, key) == nil && err == nil {
+			// The original would reject the delete itself after a loss, without a request to the server.
+			unaware := &ConclaveLock{lockKey, lock.Token, client, background, func() {}}
+			if unaware.Delete(background, key) == nil && err == nil {
 				fmt.Println("wrote")
 			}
 			return nil
