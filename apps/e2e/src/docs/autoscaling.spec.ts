@@ -3,7 +3,6 @@
  * from the previous one's result.
  */
 import { join } from 'node:path';
-import { Client } from '@conclave/sdk';
 import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { Bystander } from '../testing/cluster/bystander.js';
@@ -23,6 +22,7 @@ import {
   ADD_SERVICE,
   SERVICE,
   expectGatewaysServe,
+  newClient,
   userTls,
   withBystanders,
 } from '../testing/hosts/services.js';
@@ -32,8 +32,10 @@ const [CERTIFICATES = '', BOOT = ''] = codeBlocks(DISCOVERY, 'sh', 'Run an autos
 const [RESET = '', RESTORE = ''] = codeBlocks(DISCOVERY, 'sh', 'Restore on new machines');
 const [INSTALL = ''] = codeBlocks(SETUP, 'sh', SETUP_STEPS[1]);
 const [AUTHENTICATE = ''] = codeBlocks(SETUP, 'sh', SETUP_STEPS[3]);
-/** How often every machine is replaced. */
-const ROUNDS = isExhaustive ? 2 : 1;
+/** Six replace every machine twice. Two cost the quorum unless dead members are removed. */
+const REPLACEMENTS = isExhaustive ? 6 : 2;
+/** Detects a hang. A replacement takes a start, an election and three membership changes. */
+const READY_MS = 150_000;
 
 interface Machine {
   readonly host: ReturnType<ProcessSite['addHost']>;
@@ -60,7 +62,7 @@ async function launch(): Promise<Machine> {
 
 async function untilReady({ host, metricsUrl }: Machine): Promise<void> {
   const isReady = async () => (await httpGet(`${metricsUrl}/readyz`)).status === 200;
-  await until('the machine is ready', isReady).catch((error: Error) => {
+  await until('the machine is ready', isReady, READY_MS).catch((error: Error) => {
     throw new Error(`${error.message}: ${host.log.slice(-3_000)}`);
   });
 }
@@ -86,12 +88,16 @@ test('the group bootstraps at addresses that no setting names', async () => {
   await follow(site, GATEWAYS, 'Run gateways', (block) => withDiscovery(site, block));
 });
 
-test('every machine is replaced without disturbing a service', async () => {
-  await withBystanders(site, async () => {
-    for (let count = 0; count < 3 * ROUNDS; count++) await replaceOldest();
-  });
-  expect(JSON.parse(await admin('member list -w json')).members).toHaveLength(3);
-});
+test(
+  'machines are replaced without disturbing a service',
+  async () => {
+    await withBystanders(site, async () => {
+      for (let count = 0; count < REPLACEMENTS; count++) await replaceOldest();
+    });
+    expect(JSON.parse(await admin('member list -w json')).members).toHaveLength(3);
+  },
+  REPLACEMENTS * READY_MS,
+);
 
 test('the backup is restored after all machines are lost', async () => {
   const { header } = JSON.parse(await admin(`put app/greeting ${(greeting = 'last')} -w json`));
@@ -128,7 +134,7 @@ testWithPrograms('haproxy')('a balancer that terminates TLS requires a password'
     }
     for (const endpoint of [url, url.replace('https', 'wss')]) {
       const put = (login = {}): Promise<unknown> => {
-        const client = new Client({ endpoints: [endpoint], tls, ...login });
+        const client = newClient({ endpoints: [endpoint], tls, ...login });
         return client.kv.put('app/k', '').finally(() => client.close());
       };
       await put({ user: SERVICE });

@@ -5,7 +5,6 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { Client } from '@conclave/sdk';
 import { exhaustiveOnly, isExhaustive } from '@conclave/testkit/exhaustive';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { codeBlocks } from '../testing/doc-blocks.js';
@@ -30,6 +29,7 @@ import {
   type UserTls,
   expectGatewaysServe,
   gatewayUrls,
+  newClient,
   userTls,
   whileWriting,
   withBystanders,
@@ -201,9 +201,9 @@ test('a change is undone from the backup after the space was freed', async () =>
 
 test('a renewal ends the warnings for members and gateways', () =>
   withBystanders(site, async () => {
-    await follow(site, EMERGENCIES, 'Renew the certificates', (block) =>
-      block.replace('renew pki', '$& --days 5'),
-    );
+    const [renew = '', install = ''] = codeBlocks(EMERGENCIES, 'sh', 'Renew the certificates');
+    await run(workstation, renew.replace('renew pki', '$& --days 5'));
+    await run(n1, install);
     await untilDoctor(/certificate-ends: gateway .* expires in 4 days/);
     await follow(site, EMERGENCIES, 'Renew the certificates');
     await untilDoctor(/certificate-ends/, false);
@@ -226,7 +226,7 @@ test('the console accepts the exported certificate', async () => {
 test('the CA is rotated while a client writes', async () => {
   const old = userTls(site);
   let tls = old;
-  const connect = (): Client => new Client({ endpoints: endpoints(), tls });
+  const connect = () => newClient({ endpoints: endpoints(), tls });
   const rotate = async (deploy: () => void): Promise<void> => {
     for (const stage of ['trust', 'issue', 'retire']) {
       const flag = stage === 'retire' ? ' --replace-ca' : '';
@@ -418,12 +418,11 @@ test('a backup file is restored once, over running members', async () => {
     fs.writeFileSync(join(root, 'root/today.backup'), read(n1, 'root/saved.backup'), {
       mode: 0o600,
     });
+  // With discovery, the previous restore has changed the cluster ID.
+  const accept = `--accept live-quorum,${SYSTEMD_ROOT === undefined ? 'other-cluster,' : ''}lost-writes`;
   const refused = await n1.shell(command);
-  expect(refused).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining('--accept live-quorum,lost-writes'),
-  });
-  const restore = `${command} --accept live-quorum,lost-writes`;
+  expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining(accept) });
+  const restore = `${command} ${accept}`;
   await everywhere(restore);
   await everywhere('systemctl restart conclave-node');
   greeting = 'continued';
@@ -532,8 +531,8 @@ systemdTest('a plaintext cluster with data turns on TLS while a client writes', 
   const inTurn = async (block: string): Promise<void> => {
     for (const host of hosts.flatMap((one) => [one, one])) await run(host, block);
   };
-  const plainClient = (): Client => new Client({ endpoints: endpoints('http') });
-  const tlsClient = (): Client => new Client({ endpoints: endpoints(), tls: userTls(site) });
+  const plainClient = () => newClient({ endpoints: endpoints('http') });
+  const tlsClient = () => newClient({ endpoints: endpoints(), tls: userTls(site) });
   await whileWriting('app/plain/', plainClient, () => inTurn(both));
   await whileWriting('app/tls/', tlsClient, () => inTurn(onlyTls));
   await until('all URLs use TLS', async () => !(await admin('member list')).includes('http:'));

@@ -58,7 +58,7 @@ function shell(command: string): Promise<CommandResult> {
     ...variables,
     command,
   ];
-  return run('bash', ['-ec', script.join('\n')]);
+  return run('bash', ['--norc', '-ec', script.join('\n')]);
 }
 
 async function succeed(command: string): Promise<string> {

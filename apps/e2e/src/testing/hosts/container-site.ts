@@ -45,7 +45,12 @@ const PREPARE_ROOT = String.raw`
 
 function sh(script: string, cwd?: string): string {
   const env = { ...process.env, REPO: REPO_ROOT };
-  return execFileSync('bash', ['-ec', script], { cwd, env, encoding: 'utf8', stdio: 'pipe' });
+  return execFileSync('bash', ['--norc', '-ec', script], {
+    cwd,
+    env,
+    encoding: 'utf8',
+    stdio: 'pipe',
+  });
 }
 
 /** `template` is a Debian root file system with systemd, OpenSSL and SSH. */
@@ -117,7 +122,13 @@ async function hostOf(
 ): Promise<Host> {
   let container = await start();
   const shell: Host['shell'] = (script) => {
-    const bash = ['AWS_EC2_METADATA_DISABLED=true', 'bash', '-c', `${PROLOGUE}\n${edit(script)}`];
+    const bash = [
+      'AWS_EC2_METADATA_DISABLED=true',
+      'bash',
+      '--norc',
+      '-c',
+      `${PROLOGUE}\n${edit(script)}`,
+    ];
     return run('nsenter', container.enter(bash), { input: 'y\n', timeoutMs: SCRIPT_TIMEOUT_MS });
   };
   const crash = async (): Promise<void> => {

@@ -113,7 +113,8 @@ class ProcessHost implements Host {
       CONCLAVECTL_DEPLOYMENT: 'systemd',
     };
     const options = { env, cwd: join(this.root, 'root'), input: 'y\n' };
-    const args = ['-c', `${FUNCTIONS}\n${this.#localize(script)}`];
+    // Bash would otherwise read ~/.bashrc, because its standard input is a socket.
+    const args = ['--norc', '-c', `${FUNCTIONS}\n${this.#localize(script)}`];
     return run('bash', args, options).finally(() => manager.close());
   }
 

@@ -1,7 +1,7 @@
 /** The services of a site, which show whether a procedure has kept the cluster usable. */
 import { strict as assert } from 'node:assert';
 import { randomUUID } from 'node:crypto';
-import { Client, prefix as keysWith } from '@conclave/sdk';
+import { Client, type ClientOptions, prefix as keysWith } from '@conclave/sdk';
 import { Bystander } from '../cluster/bystander.js';
 import { httpGet, until } from '../process.js';
 import { read } from './manual.js';
@@ -21,6 +21,11 @@ export function userTls({ workstation }: Site, user = 'app'): UserTls {
   return { ca: file('ca.crt'), cert: file(`user-${user}.crt`), key: file(`user-${user}.key`) };
 }
 
+/** The timeouts only detect a hang, because the machine may be busy. */
+export function newClient(options: ClientOptions): Client {
+  return new Client({ timeoutMs: 30_000, dialTimeoutMs: 15_000, ...options });
+}
+
 export function gatewayUrls(site: Site): string[] {
   return [1, 2].map((n) => site.url(`https://10.0.0.${n}:2389`));
 }
@@ -36,7 +41,7 @@ export async function expectGatewaysServe(site: Site, greeting: string): Promise
     const options = { ...userTls(site), agent: false };
     const response = await httpGet(`${url}/api/keys/app/greeting`, options);
     assert.deepEqual({ url, ...response }, { url, status: 200, body: greeting });
-    const client = new Client({ endpoints: [url], tls: userTls(site) });
+    const client = newClient({ endpoints: [url], tls: userTls(site) });
     await client.kv.delete(`app/${randomUUID()}`).finally(() => client.close());
   }
 }
@@ -66,7 +71,7 @@ export async function withBystanders(
     await Promise.all(bystanders.map((one) => one.stop()));
   }
   // An expiry would be a write at an arbitrary point of the next procedure.
-  const client = new Client({ endpoints: gatewayUrls(site), tls });
+  const client = newClient({ endpoints: gatewayUrls(site), tls });
   await Promise.all(bystanders.map(({ leaseId }) => client.leases.revoke(leaseId))).finally(() =>
     client.close(),
   );
