@@ -220,6 +220,8 @@ describe.each(SERVERS)('on a %s', (server) => {
     await expectFirstResults();
     for (const method of ['DELETE', 'PUT']) {
       await bench.send(`${method} /api/keys?key=/l%FF`);
+      // The lock's lease is removed after the response, with a read that a compaction would fail.
+      await bench.until(() => bench.machine.leases.size === 1);
       const { revision } = bench.machine.store;
       bench.compact();
       await expectFirstResults();
