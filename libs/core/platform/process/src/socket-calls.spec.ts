@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import type { Socket } from 'node:net';
+import { type AddressInfo, type Socket, createServer } from 'node:net';
 import { PortListener } from '@conclave/sockets';
 import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { loadSocketCalls } from './socket-calls.js';
@@ -39,3 +40,14 @@ linuxOnly(test)(
     expect(await listener.listen(url).finally(() => listener.close())).toEqual({ url, port });
   },
 );
+
+linuxOnly(test)('waiting connections are discarded until none is left', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  execFileSync(process.execPath, ['-e', CONNECT, String((server.address() as AddressInfo).port)]);
+  const { fd } = (server as unknown as { _handle: { fd: number } })._handle;
+  const calls = loadSocketCalls();
+  const results = Array.from({ length: 50 }, () => calls?.discardConnection(fd));
+  server.close();
+  expect(results.indexOf(false)).toBe(48);
+});

@@ -20,8 +20,15 @@ export function loadSocketCalls(): SocketCalls | null {
   const setsockopt = loadCFunction(
     'int setsockopt(int fd, int level, int name, const void *value, unsigned int length)',
   );
-  if (fcntl === null || setsockopt === null) return null;
+  const accept = loadCFunction('int accept(int fd, void *address, void *length)');
+  const close = loadCFunction('int close(int fd)');
+  if (fcntl === null || setsockopt === null || accept === null || close === null) return null;
   return {
+    discardConnection(fd) {
+      const connection = accept(fd, null, null) as number;
+      if (connection >= 0) close(connection);
+      return connection >= 0;
+    },
     duplicate: (fd) => fcntl(fd, F_DUPFD_CLOEXEC, 0) as number,
     enableKeepalive: (fd) =>
       Object.values(KEEPALIVE_OPTIONS).every(

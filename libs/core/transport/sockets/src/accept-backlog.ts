@@ -15,7 +15,7 @@ const STANDING_SHARE = 0.9;
 const UNANSWERED_SHARE = 0.5;
 /** Per period, so that a load which can be served gets its queue back. */
 const GROWTH = 1.05;
-const DISCARD_MS_MAX = 2_000;
+const DISCARD_MS_MAX = 5_000;
 
 export class AcceptBacklog {
   /** Whether new connections must be closed, because they are from the long queue. */

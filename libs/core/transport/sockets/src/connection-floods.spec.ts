@@ -16,7 +16,8 @@ test('a flood is reported with its busiest client, until it has ended', () => {
     gauge: (name, value) => name === 'conclave_overloaded' && (overloaded = value),
   };
   const server = { _handle: { listen: (size: number) => (backlog = size) } };
-  const floods = new ConnectionFloods(server as unknown as Server, probe);
+  let queued = 4_096;
+  const floods = new ConnectionFloods(server as unknown as Server, probe, () => queued-- > 0);
   for (let ms = 0; ms < 4_000; ms += 50) {
     for (let i = 0; i < 16; i++) {
       const remoteAddress = i < 4 ? '10.0.0.1' : '::ffff:10.0.0.7';
@@ -38,7 +39,7 @@ test('a flood is reported with its busiest client, until it has ended', () => {
   expect(log.mock.calls).toEqual([
     ['warn', 'server is overloaded; dropped new connections', fields],
   ]);
-  expect([backlog, overloaded]).toEqual([128, 1]);
+  expect([backlog, overloaded, queued]).toEqual([128, 1, -1]);
   jest.advanceTimersByTime(6_000);
   expect([backlog, overloaded, jest.getTimerCount()]).toEqual([BACKLOG_MAX, 0, 0]);
 });

@@ -6,12 +6,14 @@ import { remoteIp } from './peer-identity.js';
 
 /** The interval of reports. A short queue also grows again at this interval if no connections arrive. */
 const POLL_MS = 500;
+const DISCARDS_PER_ITERATION = 256;
 
 type NativeServer = Server & { _handle?: { listen(backlog: number): void } | null };
 
 export class ConnectionFloods {
   readonly #backlog: AcceptBacklog;
   readonly #report: OverloadReport;
+  readonly #discard: () => boolean;
   readonly #onClose: (this: Socket) => void;
   /** The connections of each address since the last poll. They are a sample of those that were dropped. */
   readonly #counts = new Map<string, number>();
@@ -20,7 +22,9 @@ export class ConnectionFloods {
   #isIdle = false;
   #poller: NodeJS.Timeout | undefined;
 
-  constructor(server: NativeServer, probe: Probe) {
+  /** `discard` costs a fraction of a `Socket`. See `SocketCalls.discardConnection`. */
+  constructor(server: NativeServer, probe: Probe, discard: () => boolean) {
+    this.#discard = discard;
     const backlog = (this.#backlog = new AcceptBacklog((size) => {
       server._handle?.listen(size);
       this.#poller ??= setInterval(() => this.#poll(), POLL_MS).unref();
@@ -43,7 +47,10 @@ export class ConnectionFloods {
   }
 
   #endBatch(): void {
-    this.#backlog.batchEnded(this.#batch, this.#batch >= ACCEPTS_PER_ITERATION, performance.now());
+    let isFull = this.#batch >= ACCEPTS_PER_ITERATION;
+    for (let i = 0; this.#backlog.isDiscarding && isFull && i < DISCARDS_PER_ITERATION; i++)
+      isFull = this.#discard();
+    this.#backlog.batchEnded(this.#batch, isFull, performance.now());
     this.#batch = 0;
   }
 

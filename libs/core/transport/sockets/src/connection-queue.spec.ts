@@ -19,7 +19,7 @@ async function serve(waitedMs: number, leaving: readonly number[] = []): Promise
     if (leaving.includes(i)) socket.end();
   }
   nowMs = waitedMs;
-  for (let i = 0; i < 3; i++) await nextIteration();
+  for (let i = 0; i < 4; i++) await nextIteration();
   expect(left).toBe(leaving.length);
   return started;
 }
@@ -39,13 +39,19 @@ test('starts no handshake for a client that has left', async () => {
 });
 
 test.each([
-  [ACCEPTS_PER_ITERATION - 1, 1],
-  [ACCEPTS_PER_ITERATION, 3],
+  [ACCEPTS_PER_ITERATION - 1, false, 2],
+  [ACCEPTS_PER_ITERATION, false, 3],
+  [ACCEPTS_PER_ITERATION, true, 2],
 ])(
-  'with %i arrivals per iteration, the first handshake starts in iteration %i',
-  async (arrivals, expected) => {
+  'with %i arrivals per iteration (spare time: %s), the first handshake starts in iteration %i',
+  async (arrivals, hasTime, expected) => {
     const start = jest.fn();
-    const queue = new ConnectionQueue<PassThrough>({ nowMs: () => 0, start, left() {} });
+    const queue = new ConnectionQueue<PassThrough>({
+      nowMs: () => 0,
+      hasTime: () => hasTime,
+      start,
+      left() {},
+    });
     let iterations = 0;
     for (; start.mock.calls.length === 0 && iterations < 20; iterations++) {
       for (let i = 0; i < arrivals; i++) queue.add(new PassThrough());

@@ -28,6 +28,8 @@ interface Waiting<Socket> {
 
 export interface ConnectionQueuePorts<Socket> {
   nowMs(): number;
+  /** Whether connections may start as fast as they are accepted. */
+  hasTime?(): boolean;
   start(socket: Socket): void;
   /** The client has disconnected while it was waiting. */
   left(socket: Socket): void;
@@ -44,8 +46,8 @@ export class ConnectionQueue<
   readonly #counts = new Map<string | undefined, number>();
   #left = 0;
   #newestFirstUntilMs = 0;
-  /** In this iteration. */
-  #arrivals = 0;
+  /** The connections of this iteration. Only the next read shows whether a client has already left. */
+  #arrivals: (Waiting<Socket> & { readonly isFirst: boolean })[] = [];
   #skips = 0;
 
   constructor(ports: ConnectionQueuePorts<Socket>) {
@@ -53,7 +55,11 @@ export class ConnectionQueue<
   }
 
   get isEmpty(): boolean {
-    return this.#first.length + this.#others.length === 0;
+    return this.#ready + this.#arrivals.length === 0;
+  }
+
+  get #ready(): number {
+    return this.#first.length + this.#others.length;
   }
 
   add(socket: Socket): void {
@@ -76,17 +82,14 @@ export class ConnectionQueue<
       socket.off('data', onData).off('end', onEnd).off('close', onClose).pause().unshift(seen);
     };
     socket.on('data', onData).on('end', onEnd).on('close', onClose).resume();
-    this.#arrivals++;
     if (this.isEmpty) setImmediate(() => this.#startSome());
-    (this.#count(address, 1) === 1 ? this.#first : this.#others).push({
-      socket,
-      sinceMs,
-      stopReading,
-    });
+    this.#arrivals.push({ socket, sinceMs, stopReading, isFirst: this.#count(address, 1) === 1 });
   }
 
   close(): void {
-    for (const waiting of [...this.#first.splice(0), ...this.#others.splice(0)]) {
+    for (const waiting of [this.#first, this.#others, this.#arrivals].flatMap((all) =>
+      all.splice(0),
+    )) {
       waiting.stopReading();
       waiting.socket.destroy();
     }
@@ -100,18 +103,18 @@ export class ConnectionQueue<
   }
 
   #startSome(): void {
-    if (2 * this.#left > this.#first.length + this.#others.length) {
+    if (2 * this.#left > this.#ready) {
       this.#first = this.#first.filter(({ socket }) => !socket.destroyed);
       this.#others = this.#others.filter(({ socket }) => !socket.destroyed);
       this.#left = 0;
     }
     const nowMs = this.#ports.nowMs();
     // The kernel's queue is first in, first out, so emptying it has priority.
-    const isAccepting = this.#arrivals >= ACCEPTS_PER_ITERATION && this.#skips < SKIPS_MAX;
+    const isAccepting = this.#arrivals.length >= ACCEPTS_PER_ITERATION && this.#skips < SKIPS_MAX;
     let starts = isAccepting ? 0 : STARTS_PER_ITERATION;
+    if (this.#ports.hasTime?.() === true) starts = ACCEPTS_PER_ITERATION;
     this.#skips = isAccepting ? this.#skips + 1 : 0;
-    this.#arrivals = 0;
-    while (starts > 0 && !this.isEmpty) {
+    while (starts > 0 && this.#ready > 0) {
       // The last start is reserved, so that new addresses cannot starve the others.
       const isReserved = starts === 1 && this.#others.length > 0;
       const waiting = this.#first.length === 0 || isReserved ? this.#others : this.#first;
@@ -124,6 +127,8 @@ export class ConnectionQueue<
       next.stopReading();
       this.#ports.start(next.socket);
     }
+    for (const one of this.#arrivals.splice(0))
+      (one.isFirst ? this.#first : this.#others).push(one);
     if (!this.isEmpty) setImmediate(() => this.#startSome());
   }
 }

@@ -5,6 +5,7 @@
  * iteration. A renewal takes several iterations, so other requests wait for a later one if this one is long.
  * A rejection then closes its connection, and new connections wait in a queue.
  */
+import type { EventEmitter } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { ConnectionQueue } from './connection-queue.js';
@@ -12,6 +13,9 @@ import { ConnectionQueue } from './connection-queue.js';
 /** The server is busy if the requests of one iteration span this time. */
 const LONG_ITERATION_MS = 40;
 const BUSY_MS = 1_000;
+/** On a busy server, iterations are this short while an urgent request is late. */
+const SHORT_ITERATION_MS = 4;
+const LATE_MS = 300;
 /** Renewals and monitoring never wait. Only its body shows whether a v2 `PUT` is a renewal. */
 const URGENT =
   /^PUT \/v2\/keys|^\w+ \/(?:api\/renew|v3\w*\/(?:kv\/)?lease\/keepalive|health|livez|readyz|metrics|version)/;
@@ -24,15 +28,31 @@ export class Http1Backpressure {
   #busyUntilMs = 0;
   /** At most one request of each connection. */
   #waiting = 0;
+  /** The start times of the urgent requests in progress, oldest first. */
+  readonly #urgent = new Map<EventEmitter, number>();
 
   constructor(start: (socket: Socket) => void, nowMs = (): number => performance.now()) {
     this.#nowMs = nowMs;
-    this.#queue = new ConnectionQueue({ nowMs, start, left() {} });
+    this.#queue = new ConnectionQueue({
+      nowMs,
+      hasTime: () => this.#waiting === 0,
+      start,
+      left() {},
+    });
   }
 
   /** Calls `start` now or in a later iteration. Requests that are not urgent keep their order. */
-  schedule({ method, url }: Pick<IncomingMessage, 'method' | 'url'>, start: () => void): void {
-    if ((this.#waiting === 0 && this.#hasTime()) || URGENT.test(`${method} ${url}`)) return start();
+  schedule(
+    { method, url }: Pick<IncomingMessage, 'method' | 'url'>,
+    response: EventEmitter,
+    start: () => void,
+  ): void {
+    if (URGENT.test(`${method} ${url}`)) {
+      this.#urgent.set(response, this.#nowMs());
+      response.once('close', () => this.#urgent.delete(response));
+      return start();
+    }
+    if (this.#waiting === 0 && this.#hasTime()) return start();
     // Node.js runs the promises of one callback before the next, so their time counts too.
     const attempt = (): void => {
       if (!this.#hasTime()) return void setImmediate(attempt);
@@ -49,9 +69,11 @@ export class Http1Backpressure {
       this.#iterationStartMs = nowMs;
       setImmediate(() => (this.#iterationStartMs = null));
     }
-    if (nowMs - this.#iterationStartMs <= LONG_ITERATION_MS) return true;
-    this.#busyUntilMs = nowMs + BUSY_MS;
-    return false;
+    const spentMs = nowMs - this.#iterationStartMs;
+    if (spentMs > LONG_ITERATION_MS) this.#busyUntilMs = nowMs + BUSY_MS;
+    if (spentMs <= SHORT_ITERATION_MS || nowMs >= this.#busyUntilMs) return true;
+    const [oldestMs = nowMs] = this.#urgent.values();
+    return spentMs <= LONG_ITERATION_MS && nowMs - oldestMs < LATE_MS;
   }
 
   get isBusy(): boolean {

@@ -175,7 +175,7 @@ export class Http1Server {
       if (this.#isShuttingDown) response.setHeader('connection', 'close');
       this.#handler(request, response);
     };
-    if (socket instanceof Socket) this.#backpressure.schedule(request, start);
+    if (socket instanceof Socket) this.#backpressure.schedule(request, response, start);
     else start();
   }
 

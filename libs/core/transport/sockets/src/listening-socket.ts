@@ -14,6 +14,8 @@ import { ConnectionFloods } from './connection-floods.js';
 export interface SocketCalls {
   /** Returns another descriptor for the socket, or -1. */
   duplicate(fd: number): number;
+  /** Closes the oldest connection in the kernel's queue. Returns false if there is none. */
+  discardConnection(fd: number): boolean;
   /** Enables TCP keepalive for the connections of a listening socket. Returns false on failure. */
   enableKeepalive(fd: number): boolean;
 }
@@ -45,7 +47,11 @@ export async function openListeningSocket(
       accepted(socket);
     });
   const first = create();
-  const floods = new ConnectionFloods(first, probe);
+  const floods = new ConnectionFloods(
+    first,
+    probe,
+    () => first.listening && calls?.discardConnection(fd) === true,
+  );
   await once(first.listen({ ...at, backlog: BACKLOG_MAX }), 'listening');
   const servers = [first];
   const address = first.address();
