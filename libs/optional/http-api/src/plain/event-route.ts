@@ -55,7 +55,8 @@ async function sendState(request: ApiRequest, selection: KeySelection): Promise<
       const { position, entries, next } = page;
       const opening = start === null ? RESET_EVENT : '';
       const closing = next === null ? positionEvent('sync', selection, position) : '';
-      await sendAndDrain(exchange, opening + entries.map(putEvent).join('') + closing);
+      page.events ??= Buffer.from(opening + entries.map(putEvent).join('') + closing);
+      await sendAndDrain(exchange, page.events);
       if (next === null) return position;
       start = next;
     }
@@ -65,8 +66,8 @@ async function sendState(request: ApiRequest, selection: KeySelection): Promise<
   return null;
 }
 
-function sendAndDrain(exchange: Exchange, events: string): Promise<void> {
-  const hasCredit = exchange.send(Buffer.from(events));
+function sendAndDrain(exchange: Exchange, events: Buffer): Promise<void> {
+  const hasCredit = exchange.send(events);
   return new Promise((resolve) => {
     if (hasCredit || exchange.isStopped) resolve();
     else exchange.listener = { stop: resolve, drained: resolve };

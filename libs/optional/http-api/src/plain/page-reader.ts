@@ -39,8 +39,9 @@ export interface Page {
   readonly folders?: readonly Uint8Array[];
   /** Null for the last page. */
   readonly next: PageStart | null;
-  /** The response to a list. It is cached, because all readers of a shared read receive the same page. */
+  /** The encodings for a list and an event stream. All readers of a shared read receive the same page. */
   json?: Buffer;
+  events?: Buffer;
 }
 
 /** The tag of `RangeResponse.kvs`. */
