@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -54,6 +56,14 @@ var stormRequests = map[string]func(*instance, context.Context) error{
 	},
 	"http-writes": func(s *instance, ctx context.Context) error {
 		_, err := sendHTTP(ctx, s.http, "PUT", s.api+"keys/"+dataKey(), "", randomValue(dataBytes))
+		return err
+	},
+	"http-gets": func(s *instance, ctx context.Context) error {
+		_, err := sendHTTP(ctx, s.http, "GET", fmt.Sprint(s.api, "keys/config/", rand.N(configKeys)), "", nil)
+		return err
+	},
+	"http-watches": func(s *instance, ctx context.Context) error {
+		_, err := sendHTTP(ctx, s.http, "GET", s.api+"events?prefix=config/", "", nil)
 		return err
 	},
 	"http-lists": func(s *instance, ctx context.Context) error {
@@ -180,7 +190,7 @@ func sendHTTP(ctx context.Context, transport *http.Transport, method, url, ifMat
 	response, err := transport.RoundTrip(request)
 	if err == nil {
 		defer response.Body.Close()
-		_, err = io.Copy(io.Discard, response.Body)
+		err = readBody(response)
 	}
 	switch {
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.EADDRNOTAVAIL):
@@ -193,6 +203,19 @@ func sendHTTP(ctx context.Context, transport *http.Transport, method, url, ifMat
 		return "", errorCode(fmt.Sprint("HTTP", response.StatusCode))
 	}
 	return response.Header.Get("ETag"), nil
+}
+
+// readBody reads an event stream only until it has delivered the current keys.
+func readBody(response *http.Response) error {
+	if !strings.HasPrefix(response.Header.Get("Content-Type"), "text/event-stream") {
+		_, err := io.Copy(io.Discard, response.Body)
+		return err
+	}
+	for lines := bufio.NewReader(response.Body); ; {
+		if line, _, err := lines.ReadLine(); err != nil || string(line) == "event: sync" {
+			return err
+		}
+	}
 }
 
 // pause returns false if the context has ended.

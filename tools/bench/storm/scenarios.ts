@@ -7,6 +7,8 @@ export const WORKLOADS: Readonly<Record<string, string>> = {
   logins: 'Logins',
   connections: 'TLS connections',
   'http-writes': 'HTTP writes',
+  'http-gets': 'HTTP gets',
+  'http-watches': 'New event streams',
   'http-lists': 'HTTP lists',
   'gateway-restart': 'Reconnections with TLS and passwords',
   'member-restart': 'Restart of a busy member',
