@@ -58,7 +58,7 @@ export function checkOverload(facts: ClusterFacts): readonly Finding[] {
       level: 'warning',
       code: 'overloaded',
       what: `${listOf(names)} ${names.length === 1 ? 'is' : 'are'} overloaded${cause}`,
-      why: 'requests of the busiest clients fail with "too many requests", and others are slower',
+      why: 'requests of the busiest clients time out or fail with "too many requests", and others are slower',
       cure:
         (busiest?.share ?? 0) >= DOMINANT_SHARE
           ? `stop the client at ${client}, or reduce its load; otherwise, add CPU`

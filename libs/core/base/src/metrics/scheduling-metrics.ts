@@ -4,8 +4,8 @@ import { counter, exponential, gauge, histogram } from './metric-spec.js';
 export const SCHEDULING_METRICS = [
   gauge(
     'conclave_overloaded',
-    'Whether requests were rejected for their delay, or new connections were dropped, in the last 5 seconds (1) or not (0).',
-    { type: ['write', 'get', 'list', 'login', 'connection'] },
+    'Whether requests were rejected for their delay, or connections were suspended or dropped, in the last 5 seconds (1) or not (0).',
+    { type: ['write', 'get', 'list', 'login', 'call', 'connection'] },
   ),
   gauge(
     'conclave_overloaded_client_ratio',

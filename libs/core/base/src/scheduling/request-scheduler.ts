@@ -200,7 +200,9 @@ export class RequestScheduler {
     const ticket = (request.ticket = new Ticket(request, runner, flow, timeoutMs));
     if (this.#unsubmitted > 0) this.#unsubmitted = Math.max(0, this.#unsubmitted - ticket.cost);
     flow.add(ticket.cost, nowMs, this.#flows.floodLoad, this.#heavyInFlight);
-    ticket.isHeavy = flow.isHeavy(nowMs);
+    // A flood raises the latency of the other readers, and thus their load.
+    ticket.isHeavy =
+      flow.isHeavy(nowMs) && (this.#hasLog || this.#flows.exceedsShare(flow, this.#servedPeak));
     if (this.#mayOvertake(ticket) && this.#mayStart(ticket, nowMs)) this.#start(ticket, nowMs);
     else if (this.#isFull(flow)) this.#reject(ticket, 'queue_full');
     else if (this.#willBeLate(ticket)) this.#reject(ticket, 'delay');

@@ -99,19 +99,22 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     return input;
   }
 
-  process(chunk: Buffer, isLate: boolean): number {
+  process(chunk: Buffer, isLate: boolean, bytes: number): number {
     const { lastStreamId } = this.#streams;
     this.#watchdog.onReceived();
     this.#streams.canceled = isLate ? this.#parser.resetsIn(chunk) : null;
-    this.#parser.push(chunk);
+    this.#parser.push(bytes < chunk.length ? chunk.subarray(0, bytes) : chunk);
     this.#streams.readEnded();
     // Clients use odd stream IDs.
     return (this.#streams.lastStreamId - lastStreamId) >> 1;
   }
 
-  setSuspended(isSuspended: boolean): void {
-    if (this.#state !== 'closing' && this.#state !== 'closed')
-      this.#streams.setSuspended(isSuspended);
+  allowStreams(count: number): void {
+    if (this.#state !== 'closing' && this.#state !== 'closed') this.#streams.allowStreams(count);
+  }
+
+  countUnanswered(): number {
+    return this.#streams.countUnanswered();
   }
 
   get callCount(): number {

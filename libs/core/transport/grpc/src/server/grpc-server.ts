@@ -61,7 +61,7 @@ class Http2Server implements GrpcServer, ConnectionHost {
   readonly #logRate = new TokenBucket(LOG_BURST, LOGS_PER_SECOND, performance.now());
   readonly #connections = new Set<Http2ServerConnection>();
   readonly flushes = new FlushQueue();
-  readonly input = new InputPacer();
+  readonly input: InputPacer;
   /** A shared buffer for Huffman decoding. Its contents are not retained. */
   readonly #scratch: Buffer;
   #sweeper: NodeJS.Timeout | null = null;
@@ -74,6 +74,7 @@ class Http2Server implements GrpcServer, ConnectionHost {
     this.#services = options.services;
     this.#shutdownMessage = options.shutdownMessage ?? 'the server is shutting down';
     this.#probe = options.probe ?? NO_PROBE;
+    this.input = new InputPacer(this.#probe);
   }
 
   setMessageBytesMax(messageBytesMax: number): void {

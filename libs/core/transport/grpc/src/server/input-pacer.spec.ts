@@ -2,15 +2,17 @@ import { once } from 'node:events';
 import { type AddressInfo, type Socket, connect as dial, createServer } from 'node:net';
 import { Readable } from 'node:stream';
 import { setImmediate as nextIteration } from 'node:timers/promises';
+import { NO_PROBE } from '@conclave/base';
 import { CALLS_PER_ITERATION, InputPacer } from './input-pacer.js';
 
 const FULL = 'x'.repeat(64 * 1024);
+const IDLE = { peer: { address: '' }, countUnanswered: () => 0, allowStreams() {} };
 
 let nowMs: number;
 let pacer: InputPacer;
 beforeEach(() => {
   nowMs = 0;
-  pacer = new InputPacer(() => nowMs);
+  pacer = new InputPacer(NO_PROBE, () => nowMs);
   jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] });
 });
 afterEach(() => jest.useRealTimers());
@@ -18,11 +20,15 @@ afterEach(() => jest.useRealTimers());
 /** Each chunk starts `calls` calls and takes `ms`. */
 async function connect(calls: number, ms = 0) {
   const connection = {
+    ...IDLE,
     socket: new Readable({ read() {} }),
     received: '',
     backlogMs: 0,
     isSuspended: false,
-    setSuspended: (isSuspended: boolean) => void (connection.isSuspended = isSuspended),
+    allowStreams(count: number) {
+      if (connection.isSuspended && count > 0) connection.socket.push('ack');
+      connection.isSuspended = count === 0;
+    },
     process(chunk: Buffer) {
       connection.received += chunk.toString();
       connection.backlogMs = InputPacer.backlogMs;
@@ -70,13 +76,14 @@ test('bounds an iteration, loses no input, and does not delay a quiet connection
 });
 
 test.each([
-  [10, 1, true],
-  [10, 0, false],
-  [0.1, 1, false],
+  [75, 10, 1, true],
+  [75, 10, 0, false],
+  [150, 10, 0, true],
+  [150, 0.1, 1, false],
 ])(
-  'with stale input, %d calls per read and %i failures, a connection is suspended: %s',
-  async (calls, failures, isSuspended) => {
-    const fleet = await Promise.all(Array.from({ length: 100 }, () => connect(calls, 10)));
+  '%i connections with stale input, %d calls per read and %i failures are suspended: %s',
+  async (length, calls, failures, isSuspended) => {
+    const fleet = await Promise.all(Array.from({ length }, () => connect(calls, 10)));
     const light = await connect(0.01, 0.01);
     for (let i = 0; i < 200; i++) {
       if (i === 50 && failures > 0) fleet[0]?.input.skipped();
@@ -84,10 +91,10 @@ test.each([
       await nextIteration();
     }
     expect(Math.max(...fleet.map((one) => one.backlogMs))).toBeGreaterThan(600);
-    expect(fleet.filter((one) => one.isSuspended).length > 90).toBe(isSuspended);
+    expect(fleet.filter((one) => one.isSuspended).length > 0.9 * length).toBe(isSuspended);
     expect(light.isSuspended).toBe(false);
 
-    for (let i = 0; i < 200; i++) {
+    for (let i = 0; i < 1_600; i++) {
       await nextIteration();
       nowMs += 10;
       jest.advanceTimersByTime(10);
@@ -100,9 +107,56 @@ test.each([
   },
 );
 
+test.each([
+  ['never empty', FULL, true],
+  ['emptied by each read', `${FULL}x`, false],
+])('a single connection whose socket is %s', async (_name, chunk, isSuspended) => {
+  const connection = await connect(1_000, 20);
+  const states: boolean[] = [];
+  for (let i = 0; i < 120; i++) {
+    while (!connection.socket.isPaused()) connection.socket.push(chunk);
+    await nextIteration();
+    jest.advanceTimersByTime(10);
+    states.push(connection.isSuspended);
+  }
+  expect([...new Set(states.slice(60))]).toEqual([isSuspended]);
+});
+
+test('expensive reads are processed in slices, completely and in order', async () => {
+  const socket = new Readable({ read() {} });
+  let received = '';
+  pacer.read(socket, {
+    ...IDLE,
+    process(chunk, _isLate, bytes) {
+      received += chunk.toString('latin1', 0, bytes);
+      nowMs += bytes / 8;
+      return bytes;
+    },
+  });
+  const text = Array.from({ length: 1_000 }, (_, i) => i).join();
+  for (const part of [text.slice(0, 100), text.slice(100, 900), text.slice(900), null])
+    socket.push(part);
+  while (!socket.readableEnded) {
+    const startMs = nowMs;
+    await nextIteration();
+    expect(nowMs - startMs).toBeLessThanOrEqual(60);
+  }
+  expect(received).toBe(text);
+});
+
+test('a stall of the process suspends no connection', async () => {
+  const fleet = await Promise.all(Array.from({ length: 10 }, () => connect(10, 10)));
+  for (let i = 0; i < 40; i++) {
+    for (const { socket } of fleet) if (!socket.isPaused()) socket.push('a');
+    if (i === 20) nowMs += 5_000;
+    await nextIteration();
+  }
+  expect(fleet.some((one) => one.isSuspended)).toBe(false);
+});
+
 test('a connection that has used little time does not wait for a round of the others', async () => {
-  const fleet = await Promise.all(Array.from({ length: 50 }, () => connect(1, 5)));
-  const light = await connect(1, 0.1);
+  const fleet = await Promise.all(Array.from({ length: 50 }, () => connect(4, 5)));
+  const light = await connect(0.01, 0.1);
   for (let i = 0; i < 200; i++) {
     for (const { socket } of [...fleet, light]) if (!socket.isPaused()) socket.push('a');
     await nextIteration();
@@ -121,7 +175,7 @@ test.each(['its interval', 'a release'])(
     const [socket] = (await once(server, 'connection')) as [Socket];
     const chunks: string[] = [];
     const input = pacer.read(socket, {
-      setSuspended() {},
+      ...IDLE,
       process(chunk) {
         if (chunks.push(chunk.toString()) === 1) input.rejected(400);
         return 1;

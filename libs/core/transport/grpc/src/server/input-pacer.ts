@@ -13,7 +13,7 @@
  * If that is not enough, the connections that start many calls are *suspended*.
  */
 import type { Readable } from 'node:stream';
-import { DeadlineHeap, STALE_INPUT_MS, TimeBudget } from '@conclave/base';
+import { DeadlineHeap, type Probe, STALE_INPUT_MS, TimeBudget } from '@conclave/base';
 import { FULL_READ_BYTES, type PacedConnection, PacedSocket } from './paced-socket.js';
 import { Suspensions } from './suspensions.js';
 
@@ -24,12 +24,20 @@ const QUIET_MS = 750;
 /** These limit how far idle time advances a connection's turn, and earlier input delays it. */
 const CREDIT_MS_MAX = 2;
 const DEBT_MS_MAX = 100;
+/** The most that a call or so much input is charged, since a pause of the process is not the client's fault. */
+const UNIT_MS_MAX = 0.2;
+const UNIT_BYTES = 256;
 /** The server is *behind* if every iteration has left input unread for this long. */
 const BEHIND_MS = 300;
 /** A read with fewer failed calls does not suspend its connection. */
 const FAILED_CALLS_MIN = 3;
 /** Neither does a long wait, if the connection has fewer recent calls. */
 const BUSY_CALLS = 5;
+/** Without failed calls, a wait is long from this time. */
+const UNREAD_MS_MAX = 1_000;
+/** In one read. */
+const FLOOD_CALLS = 256;
+const ITERATION_MS_MAX = 300;
 const POLL_MS = 10;
 
 export interface PacedInput {
@@ -52,7 +60,9 @@ export class InputPacer {
   readonly #throttled = new Map<PacedSocket, number>();
   /** The paused sockets that start many calls, oldest first. */
   readonly #suspendable = new Set<PacedSocket>();
-  readonly #suspensions = new Suspensions();
+  readonly #suspensions: Suspensions;
+  /** Half the mean `recentCalls` of the connections that were last suspended. */
+  #busyCalls = BUSY_CALLS;
   #poller: NodeJS.Timeout | null = null;
   /** The socket whose turn it is. */
   #current: PacedSocket | null = null;
@@ -66,9 +76,13 @@ export class InputPacer {
   #hasFailure = false;
   #isBehind = false;
   #iteration = 0;
+  #iterationMs = 0;
+  /** A clock that omits most of a stall, which is no evidence against any client. */
+  #runningMs = 0;
   #isScheduled = false;
 
-  constructor(nowMs = (): number => performance.now()) {
+  constructor(probe: Probe, nowMs = (): number => performance.now()) {
+    this.#suspensions = new Suspensions(probe);
     this.#nowMs = nowMs;
   }
 
@@ -76,9 +90,12 @@ export class InputPacer {
   read(socket: Readable, connection: PacedConnection): PacedInput {
     const paced = new PacedSocket(socket, connection);
     socket.on('data', (chunk: Buffer) => this.#received(paced, chunk));
+    socket.on('close', () => this.#suspensions.closed(connection));
     return {
       rejected: (timeoutMs) => {
         this.#hasFailure = true;
+        if (this.#suspensions.size > 0 && paced.recentCalls >= this.#busyCalls)
+          this.#suspend(paced, this.#nowMs());
         if (this.#reading !== paced) return;
         this.#failedCalls++;
         this.#throttled.set(paced, timeoutMs ?? Number.POSITIVE_INFINITY);
@@ -103,21 +120,40 @@ export class InputPacer {
     if (!hasTurn) {
       paced.received(chunk.length, this.#iteration, startMs);
       if (budget.isSpent || paced.iterationCalls >= CALLS_PER_ITERATION)
-        return this.#pause(paced, chunk, startMs);
+        return this.#pause(paced, chunk);
     }
+    this.#process(paced, chunk, budget, startMs);
+  }
+
+  #process(paced: PacedSocket, chunk: Buffer, budget: TimeBudget, startMs: number): void {
+    const bytes = Math.min(chunk.length, paced.sliceBytes);
     const backlogMs = this.#isBehind ? Math.ceil(1 + startMs - paced.unreadSinceMs) : 0;
     InputPacer.backlogMs = backlogMs;
     this.#failedCalls = 0;
     this.#reading = paced;
-    const started = paced.connection.process(chunk, this.#isBehind);
+    const started = paced.connection.process(chunk, this.#isBehind, bytes);
     this.#reading = null;
+    this.#suspensions.received(paced.connection, startMs);
     InputPacer.backlogMs = Number(this.#isBehind);
     const endMs = this.#nowMs();
     paced.iteration = this.#iteration;
-    if (hasTurn) paced.dueMs += endMs - startMs;
+    const units = 1 + started + bytes / UNIT_BYTES;
+    if (this.#current === paced) paced.dueMs += Math.min(endMs - startMs, units * UNIT_MS_MAX);
     if (started > 0) paced.countCalls(started, endMs);
     if (chunk.length >= FULL_READ_BYTES) paced.iterationCalls += started;
     if (budget.spend(endMs - startMs, endMs) || paced.iterationCalls > 0) this.#schedule();
+    paced.resizeSlice(bytes, started, endMs - startMs);
+    if (bytes < chunk.length) {
+      this.#pause(paced, chunk.subarray(bytes));
+      paced.stopReading();
+      this.#schedule();
+    }
+    // A single client gets a turn in every iteration, so its backlog is in the kernel.
+    const isFlood = started * chunk.length >= FLOOD_CALLS * bytes;
+    if (isFlood && startMs - paced.unreadSinceMs >= UNREAD_MS_MAX) {
+      this.#suspend(paced, endMs);
+      this.#suspensions.prolong(paced.connection, endMs);
+    }
     if (this.#failedCalls < FAILED_CALLS_MIN) return;
     const wastedMs = (endMs - startMs) * Math.min(1, this.#failedCalls / started);
     if (this.#suspensions.waste(wastedMs, endMs) || backlogMs >= STALE_INPUT_MS)
@@ -125,23 +161,39 @@ export class InputPacer {
   }
 
   #suspend(paced: PacedSocket, nowMs: number): void {
-    this.#suspensions.add(paced.connection, nowMs);
     this.#throttled.delete(paced);
+    if (paced.socket.destroyed || this.#suspensions.has(paced.connection)) return;
+    this.#busyCalls += (Math.max(BUSY_CALLS, paced.recentCalls / 2) - this.#busyCalls) / 8;
+    this.#suspensions.add(paced.connection, paced.recentCalls, nowMs);
+    paced.startReading();
     this.#poller ??= setInterval(() => this.#poll(), POLL_MS).unref();
   }
 
-  #poll(): void {
-    this.#suspensions.poll(this.#backlogSinceMs < Number.POSITIVE_INFINITY, this.#nowMs());
-    if (this.#suspensions.size > 0) return;
-    clearInterval(this.#poller ?? undefined);
-    this.#poller = null;
+  /** Cancellations wait behind their calls, so a long wait counts even without a failure. */
+  #suspendIfStale(nowMs: number): void {
+    const [oldest] = this.#suspendable;
+    const staleMs = this.#hasFailure ? STALE_INPUT_MS : UNREAD_MS_MAX;
+    if (oldest === undefined || this.#runningMs - oldest.pausedMs < staleMs) return;
+    const all = [...this.#suspendable];
+    const meanCalls = all.reduce((sum, paced) => sum + paced.recentCalls, 0) / all.length;
+    this.#suspendable.clear();
+    for (const paced of all) if (paced.recentCalls >= meanCalls / 2) this.#suspend(paced, nowMs);
   }
 
-  #pause(paced: PacedSocket, chunk: Buffer, nowMs: number): void {
-    paced.pausedMs = nowMs;
+  #poll(): void {
+    const hasBacklog = this.#backlogSinceMs < Number.POSITIVE_INFINITY;
+    if (this.#suspensions.poll(hasBacklog, this.#nowMs())) return;
+    clearInterval(this.#poller ?? undefined);
+    this.#poller = null;
+    this.#busyCalls = BUSY_CALLS;
+  }
+
+  #pause(paced: PacedSocket, chunk: Buffer): void {
+    paced.pausedMs = this.#runningMs;
     if (paced.recentCalls >= BUSY_CALLS) this.#suspendable.add(paced);
     paced.socket.pause().unshift(chunk);
-    if (this.#isBehind) paced.stopReading();
+    // A suspended client sends only cancellations, which save the work of the calls that are waiting.
+    if (this.#isBehind && !this.#suspensions.has(paced.connection)) paced.stopReading();
     const debtMs = Math.min(DEBT_MS_MAX, Math.max(-CREDIT_MS_MAX, paced.dueMs - this.#virtualMs));
     this.#paused.schedule(paced, this.#virtualMs + debtMs);
   }
@@ -156,6 +208,8 @@ export class InputPacer {
     this.#isScheduled = false;
     this.#iteration++;
     const nowMs = this.#nowMs();
+    this.#runningMs += Math.min(ITERATION_MS_MAX, nowMs - this.#iterationMs);
+    this.#iterationMs = nowMs;
     for (const [paced, timeoutMs] of this.#throttled) paced.startInterval(timeoutMs, nowMs);
     if (this.#throttled.size > 0) this.#throttled.clear();
     const hasBacklog = this.#paused.size > 0 && (this.#busy.isSpent || this.#quiet.isSpent);
@@ -166,11 +220,7 @@ export class InputPacer {
     InputPacer.backlogMs = Number(this.#isBehind);
     if (hasBacklog) this.#schedule();
     else this.#hasFailure = false;
-    for (const paced of this.#suspendable) {
-      if (!this.#hasFailure || nowMs - paced.pausedMs < STALE_INPUT_MS) break;
-      this.#suspendable.delete(paced);
-      this.#suspend(paced, nowMs);
-    }
+    this.#suspendIfStale(nowMs);
     this.#busy.renew(nowMs);
     this.#quiet.renew(nowMs);
     while (this.#paused.size > 0 && !this.#busy.isSpent) {
@@ -179,10 +229,12 @@ export class InputPacer {
       this.#paused.remove(paced);
       this.#suspendable.delete(paced);
       // This emits the buffered input synchronously.
-      for (let left = socket.readableLength; left > 0;)
+      for (let left = socket.readableLength; left > 0 && paced.slot < 0;)
         left -= (socket.read() as Buffer | null)?.length ?? left;
-      socket.resume();
-      paced.startReading();
+      if (paced.slot < 0) {
+        socket.resume();
+        paced.startReading();
+      }
       // The time also drifts, so that a succession of new connections cannot starve the others.
       const driftMs = (paced.dueMs - dueMs) / (4 * (this.#paused.size + 1));
       this.#virtualMs = Math.max(dueMs, this.#virtualMs + driftMs);

@@ -25,16 +25,20 @@ test('late input starts no call that it cancels, and all others, wherever it is 
 test('a suspension lowers the announced stream limit, but refuses no call that was already sent', () => {
   const wire = new Wire({ concurrentStreamsMax: 77 }).feed(HELLO);
   wire.transcript();
-  const announced = (isSuspended: boolean): Buffer[] => {
-    wire.connection.setSuspended(isSuspended);
+  const announced = (count: number): Buffer[] => {
+    wire.connection.allowStreams(count);
     return wire
       .flush()
       .frames()
       .map(({ payload }) => payload);
   };
-  expect(announced(true)).toEqual([setting(Setting.MAX_CONCURRENT_STREAMS, 1)]);
+  expect(announced(0)).toEqual([setting(Setting.MAX_CONCURRENT_STREAMS, 1)]);
   expect(ends(wire.feed(call(1, 'a'), call(3, 'b')))).toEqual(['END 1 0', 'END 3 0']);
-  expect(announced(false)).toEqual([setting(Setting.MAX_CONCURRENT_STREAMS, 77)]);
+  expect([announced(20), announced(30)]).toEqual([
+    [setting(Setting.MAX_CONCURRENT_STREAMS, 20)],
+    [],
+  ]);
+  expect(announced(Infinity)).toEqual([setting(Setting.MAX_CONCURRENT_STREAMS, 77)]);
 });
 
 test('only the message of an overload throttles, and each call has its own timeout and metadata', () => {
@@ -73,7 +77,7 @@ test('a client with a lease is suspended only while it has a stream for renewals
   const wire = new Wire({ concurrentStreamsMax: 77, renewal }).feed(HELLO);
   wire.transcript();
   const limitsAfter = (input: Buffer): number[] => {
-    wire.feed(input).connection.setSuspended(true);
+    wire.feed(input).connection.allowStreams(0);
     const settings = wire
       .flush()
       .frames()
@@ -95,8 +99,8 @@ test('a write of high priority ends the suspension of its connection, and preven
   });
   const wire = new Wire({ concurrentStreamsMax: 77 }, undefined, unary).feed(HELLO);
   wire.transcript();
-  wire.connection.setSuspended(true);
-  wire.feed(call(1, 'a')).connection.setSuspended(true);
+  wire.connection.allowStreams(0);
+  wire.feed(call(1, 'a')).connection.allowStreams(0);
   const settings = wire
     .flush()
     .frames()
@@ -116,6 +120,19 @@ test('a client of the HTTP APIs is not suspended', () => {
       ),
     )
     .frames();
-  wire.connection.setSuspended(true);
+  wire.connection.allowStreams(0);
   expect(wire.flush().frames()).toEqual([]);
+});
+
+test.each([
+  ['on time', true],
+  ['late', false],
+  ['suspended', false],
+])('cancellations close a connection that is %s: %s', (state, isClosed) => {
+  const wire = new Wire({ resetBurst: 5, resetsPerSecond: 1 }).feed(HELLO);
+  wire.isLate = state === 'late';
+  if (state === 'suspended') wire.connection.allowStreams(0);
+  for (let id = 1; id < 100; id += 2)
+    wire.feed(Buffer.concat([call(id, 'a', requestTo('Hang')), reset(id)]));
+  expect(wire.transcript().join().includes('too_many_resets')).toBe(isClosed);
 });

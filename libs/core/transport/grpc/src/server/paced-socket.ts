@@ -10,6 +10,9 @@ const BATCH_CALLS = 32;
 const INTERVAL_MS_MIN = 50;
 const INTERVAL_MS_MAX = 500;
 const INTERVAL_TIMEOUT_SHARE = 1 / 4;
+/** One read can open a thousand watches, so it is processed in slices of this duration. */
+const SLICE_MS = 20;
+const SLICE_CALLS_MIN = 64;
 const RECENT_MS = 3_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 
@@ -18,8 +21,11 @@ interface NativeStream {
 }
 
 export interface PacedConnection extends Suspendable {
-  /** Returns the number of calls that it has started. If `isLate`, clients may have canceled them. */
-  process(chunk: Buffer, isLate: boolean): number;
+  /**
+   * Processes the first `bytes`, and returns the number of calls that it has started. If `isLate`, the rest
+   * of the chunk may cancel them.
+   */
+  process(chunk: Buffer, isLate: boolean, bytes: number): number;
 }
 
 export class PacedSocket implements HeapItem {
@@ -38,6 +44,7 @@ export class PacedSocket implements HeapItem {
   pausedMs = NEVER;
   /** The calls of about the last `RECENT_MS` before `calledMs`. */
   recentCalls = 0;
+  sliceBytes = Number.POSITIVE_INFINITY;
   readonly connection: PacedConnection;
   readonly socket: Readable & NativeStream;
   /** Since when the kernel may have more input than the last read has returned. */
@@ -55,6 +62,11 @@ export class PacedSocket implements HeapItem {
   received(bytes: number, iteration: number, nowMs: number): void {
     this.unreadSinceMs = iteration === this.iteration ? Math.min(nowMs, this.#remainderMs) : nowMs;
     this.#remainderMs = bytes % FULL_READ_BYTES === 0 ? this.unreadSinceMs : nowMs;
+  }
+
+  resizeSlice(bytes: number, calls: number, tookMs: number): void {
+    if (calls < SLICE_CALLS_MIN && bytes < this.sliceBytes) return;
+    this.sliceBytes = Math.ceil(bytes * Math.max(SLICE_MS / tookMs, SLICE_CALLS_MIN / calls));
   }
 
   countCalls(calls: number, nowMs: number): void {

@@ -74,7 +74,8 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   readonly #inbound: ReceiveWindow;
   /** The bytes in large frames since the connection's last WINDOW_UPDATE. */
   #uploadedBytes = 0;
-  #isSuspended = false;
+  /** The announced stream limit. */
+  #streamsMax: number;
   #isExempt = false;
   #usesLeases = false;
   /** The last stream that was opened for renewals. */
@@ -83,6 +84,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   constructor(owner: StreamOwner, openedMs: number) {
     const { limits } = owner;
     this.limits = limits;
+    this.#streamsMax = limits.concurrentStreamsMax;
     this.receiveWindowBytes = limits.callCreditBytes;
     this.deadlines = owner.deadlines;
     this.#owner = owner;
@@ -139,18 +141,31 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
    * Lowers or restores the announced stream limit. The lower one is not enforced, and it is not 0, which some
    * clients treat as an error. A client that needs a new stream for its next renewal is exempt.
    */
-  setSuspended(isWanted: boolean): void {
-    const canRenew = !this.#usesLeases || this.#streams.calls.get(this.#renewalId) !== undefined;
-    if ((isWanted && canRenew && !this.#isExempt) === this.#isSuspended) return;
-    this.#isSuspended = !this.#isSuspended;
-    const streamsMax = this.#isSuspended ? 1 : this.limits.concurrentStreamsMax;
+  allowStreams(count: number): void {
+    const { concurrentStreamsMax } = this.limits;
+    const wanted = count === 0 ? 1 : Math.min(concurrentStreamsMax, this.size + count);
+    const streamsMax = this.#mayLimit ? wanted : concurrentStreamsMax;
+    const isUnneeded = count > 0 && this.#streamsMax - this.size > count / 2;
+    if (streamsMax === this.#streamsMax || isUnneeded) return;
+    this.#streamsMax = streamsMax;
     this.#control.settings([[Setting.MAX_CONCURRENT_STREAMS, streamsMax]]);
     this.#owner.markDirty();
   }
 
+  countUnanswered(): number {
+    return this.#streams.calls
+      .values()
+      .filter((call) => !call.areHeadersSent || call.queuedBytes > 0).length;
+  }
+
+  get #mayLimit(): boolean {
+    const canRenew = !this.#usesLeases || this.#streams.calls.get(this.#renewalId) !== undefined;
+    return canRenew && !this.#isExempt;
+  }
+
   exemptFromSuspension(): void {
     this.#isExempt = true;
-    this.setSuspended(false);
+    this.allowStreams(Number.POSITIVE_INFINITY);
   }
 
   #trackLeases(id: number, { result }: DecodedRequest): void {
@@ -160,7 +175,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
     if (!result.ok || result.service !== renewal?.service) return;
     this.#usesLeases = true;
     if (result.headers.method === renewal.path) this.#renewalId = id;
-    this.setSuspended(this.#isSuspended);
+    if (!this.#mayLimit) this.allowStreams(Number.POSITIVE_INFINITY);
   }
 
   /** Applies a new SETTINGS_INITIAL_WINDOW_SIZE. Returns false if a window overflows. */
@@ -218,15 +233,17 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   onReset(id: number): void {
     this.#unary.openPending();
     const call = this.#streams.calls.get(id);
+    // Calls that the server has delayed time out soon after they are read, which is not abuse.
+    const isDelayed = this.canceled !== null || this.#streamsMax < this.limits.concurrentStreamsMax;
     if (call === undefined) {
-      if (this.#isKnown(id, 'reset_of_idle_stream')) this.#countReset();
+      if (this.#isKnown(id, 'reset_of_idle_stream') && !isDelayed) this.#countReset();
       return;
     }
     // A reset is not rapid if the response has started or the call has been open for a while.
     const isRapid = !call.areHeadersSent && !this.#streams.isOld(id);
     this.#forget(call);
     call.discard();
-    if (isRapid) this.#countReset();
+    if (isRapid && !isDelayed) this.#countReset();
   }
 
   /** Returns false, and fails the connection, if the stream is idle. */
@@ -353,7 +370,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
 
   #forget(call: ServerStream): void {
     this.#streams.remove(call);
-    if (call.id === this.#renewalId) this.setSuspended(false);
+    if (call.id === this.#renewalId) this.allowStreams(Number.POSITIVE_INFINITY);
     this.#owner.streamClosed();
   }
 

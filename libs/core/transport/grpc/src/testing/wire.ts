@@ -193,7 +193,7 @@ export class Wire implements ConnectionHost {
   #isDirty = false;
   readonly input: ConnectionHost['input'] = {
     read: (socket, connection) => {
-      socket.on('data', (chunk: Buffer) => connection.process(chunk, this.isLate));
+      socket.on('data', (chunk: Buffer) => connection.process(chunk, this.isLate, chunk.length));
       return {
         rejected: (timeoutMs) => void this.throttles.push(timeoutMs),
         skipped() {},
