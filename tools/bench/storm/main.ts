@@ -58,6 +58,7 @@ const FLAGS = {
 type StormOptions = Options<typeof FLAGS>;
 
 const MEMBERS = 3;
+const HARMLESS_MULTIPLE_MAX = 4;
 /** The share of a step before its restart. The generator measures throughput from then on. */
 const RESTART_SHARE = 0.2;
 
@@ -92,6 +93,8 @@ async function measure(options: StormOptions, file: ResultsFile): Promise<string
             figures['errors.MemoryLimitExceeded'] = 1;
             process.exitCode = 1;
           }
+          const isHarmed = figures['leasesLost']! + figures['elections']! > 0;
+          if (program.isConclave && isHarmed && x <= HARMLESS_MULTIPLE_MAX) process.exitCode = 1;
           const { invalid, ...shown } = figures;
           const notes = [
             invalid ? ', INVALID (the generator fell behind)' : '',
