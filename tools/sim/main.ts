@@ -18,6 +18,7 @@ const FLAGS = {
   realLogPercent: [null, 'Share of the level 1 scenarios that use the real log'],
   durationMs: [null, 'Longest virtual duration of a scenario'],
   seeds: [100, 'Number of seeds'],
+  minutes: [null, 'Start no further seed after this time'],
   from: [1, 'First seed'],
   fresh: [false, 'Start from a random seed, or derive it from FRESH_SEED, and save the failures'],
   failures: [FAILURES_FOLDER, 'The folder in which --fresh saves failed scenarios'],
@@ -113,7 +114,8 @@ async function runRange(
   const sum = { events: 0, virtualUs: 0, commits: 0, reads: 0, elections: 0 };
   const coverage = new Map<string, number>();
   let [seeds, worst, failures] = [0, 0, 0];
-  await runSeeds({ ...job, options: drawOptions }, (seed, outcome) => {
+  const budgetMs = 60_000 * (values.minutes ?? Infinity);
+  await runSeeds({ ...job, budgetMs, options: drawOptions }, (seed, outcome) => {
     seeds++;
     worst = Math.max(worst, outcome?.exitCode ?? 1);
     if (outcome?.exitCode !== 0) {

@@ -15,6 +15,8 @@ export interface Job {
   readonly options: object;
   /** Whether to start no further seeds after one has failed. */
   readonly bail?: boolean;
+  /** No seed starts after this time. */
+  readonly budgetMs?: number;
   readonly node?: string;
   readonly nodeArguments?: readonly string[];
 }
@@ -25,6 +27,8 @@ type OnSeed = (seed: number, outcome: Outcome | null) => void;
 export async function runSeeds(job: Job, onSeed: OnSeed): Promise<void> {
   let next = job.from;
   let end = job.from + job.seeds;
+  const endMs = performance.now() + (job.budgetMs ?? Infinity);
+  const hasWork = (): boolean => next < end && performance.now() < endMs;
   const work = async (): Promise<void> => {
     const child = fork(
       path.join(__dirname, '../run.cjs'),
@@ -48,15 +52,18 @@ export async function runSeeds(job: Job, onSeed: OnSeed): Promise<void> {
         child.send({ seed, options: job.options });
       });
     try {
-      while (next < end) {
+      while (hasWork()) {
         const seed = next++;
         const outcome = await run(seed);
         onSeed(seed, outcome);
-        if (outcome === null || (job.bail === true && outcome.exitCode !== 0)) end = next;
+        if (job.bail === true && outcome?.exitCode !== 0) end = next;
+        if (outcome === null) break;
       }
     } finally {
       child.kill('SIGKILL');
     }
+    // A new process replaces one that hangs.
+    if (hasWork()) await work();
   };
   await Promise.all(Array.from({ length: Math.min(job.workers, job.seeds) }, work));
 }
