@@ -28,12 +28,7 @@ jobs:
           - fuzz
           - mutants
           - mutation-score
-          - level-1
-          - level-2
-          - failovers
-          - auto-join
-          - accidents
-          - recoveries
+          - simulations
           - extreme
           - soak
           - churn

@@ -4,6 +4,8 @@ import { UsageError, messageOf } from '../command.js';
 import { ROOT } from '../workspace/files.js';
 import { installCheckers } from './checkers.js';
 import { installEtcd } from './etcd.js';
+import { GateRecord } from './gate-record.js';
+import { GATE_PARTS } from './gate.js';
 import { installNats } from './nats.js';
 import { Pipeline } from './pipeline.js';
 import { installCondaPackages, installDebianPackages } from './prerequisites.js';
@@ -20,24 +22,30 @@ function installPrograms(pipeline: Pipeline): void {
   pipeline.step('build the checkers', installCheckers);
 }
 
-async function main({ parts, omitted, isLong }: Selection): Promise<void> {
+async function main(selection: Selection, gate: GateRecord | null): Promise<void> {
+  const { omitted, isLong } = selection;
+  const parts = selection.parts.filter(({ name }) => gate?.hasPassed(name) !== true);
   chooseSeed(isLong, process.env);
   Object.assign(process.env, { CI: 'true', REQUIRE_PREREQUISITES: '1', SLOW: '1' });
 
   // A cached result would not show that this run passed.
   const pipeline = new Pipeline(ROOT, ['--skip-nx-cache']);
   if (parts.some((part) => part.needsTestPrograms !== false)) installPrograms(pipeline);
-  for (const part of parts) await pipeline.part(part.name, () => part.run(pipeline));
+  for (const part of parts) {
+    const result = await pipeline.part(part.name, () => part.run(pipeline));
+    gate?.add({ part: part.name, ...result });
+  }
   if (omitted.length > 0) pipeline.skip('long parts', omitted);
   const { summary, exitCode } = pipeline.finish();
   console.log(summary);
+  if (gate !== null) console.log(`\n${gate.format(GATE_PARTS.map(({ name }) => name))}`);
   process.exitCode = exitCode;
 }
 
 try {
   const selection = selectParts(process.argv.slice(2));
   if (selection === null) console.log(usage());
-  else void main(selection);
+  else void main(selection, selection.isGate ? new GateRecord(ROOT) : null);
 } catch (error) {
   if (!(error instanceof UsageError)) throw error;
   console.error(`${messageOf(error)}; run .ci/run --help for a list of parts`);

@@ -33,19 +33,28 @@ const STALE_VOLUME_ORDER =
   'Enable continuous backup,Replace a failed member,Continue from one survivor,' +
   'Restore the cluster from the backup,Restore a snapshot"';
 
-function runCommands(pipeline: Pipeline, ...lines: string[]): void {
+export function runCommands(pipeline: Pipeline, ...lines: string[]): void {
   const env = useNode(pipeline, SHIPPED_NODE);
   for (const line of lines) pipeline.command(line, env);
 }
 
-function simulation(name: string, flags: string): Part {
-  const line = `npm run -s sim -- --fresh ${flags}`;
-  return {
-    name,
-    summary: `The simulator with ${flags}`,
-    needsTestPrograms: false,
-    run: (pipeline) => runCommands(pipeline, line),
-  };
+/** Each ends after its seeds or after 30 minutes. */
+const SIMULATIONS = [
+  '--seeds 50000',
+  '--seeds 2000 --level 2',
+  '--seeds 500 --failovers',
+  '--seeds 1000 --auto-join',
+  '--seeds 10000 --accidents',
+  '--seeds 2000 --recoveries',
+].map((flags) => `npm run -s sim -- --fresh --minutes 30 ${flags}`);
+
+export function testPowerCuts(pipeline: Pipeline, cuts: number): void {
+  pipeline.step('install the file system tools', installFileSystemPackages);
+  build(pipeline);
+  runCommands(
+    pipeline,
+    `CONCLAVE_E2E=1 POWER_CUTS=${cuts} unshare --mount npx jest --verbose chaos/power-cuts`,
+  );
 }
 
 function testFilesWith(pattern: RegExp): string[] {
@@ -180,12 +189,12 @@ export const LONG_PARTS: readonly Part[] = [
     needsTestPrograms: false,
     run: (pipeline) => runCommands(pipeline, 'npm run -s mutation'),
   },
-  simulation('level-1', '--seeds 50000'),
-  simulation('level-2', '--seeds 2000 --level 2'),
-  simulation('failovers', '--seeds 500 --failovers'),
-  simulation('auto-join', '--seeds 1000 --auto-join'),
-  simulation('accidents', '--seeds 10000 --accidents'),
-  simulation('recoveries', '--seeds 2000 --recoveries'),
+  {
+    name: 'simulations',
+    summary: 'Each mode of the simulator, with fresh seeds',
+    needsTestPrograms: false,
+    run: (pipeline) => runCommands(pipeline, ...SIMULATIONS),
+  },
   {
     name: 'extreme',
     summary: 'The extreme requests on real members',
@@ -218,14 +227,7 @@ export const LONG_PARTS: readonly Part[] = [
     name: 'power-cuts',
     summary: 'Power cuts and write errors on ext4 and XFS',
     needsTestPrograms: false,
-    run(pipeline) {
-      pipeline.step('install the file system tools', installFileSystemPackages);
-      build(pipeline);
-      runCommands(
-        pipeline,
-        'CONCLAVE_E2E=1 POWER_CUTS=30 unshare --mount npx jest --verbose chaos/power-cuts',
-      );
-    },
+    run: (pipeline) => testPowerCuts(pipeline, 30),
   },
   {
     name: 'systemd',

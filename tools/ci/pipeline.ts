@@ -36,6 +36,8 @@ export class Pipeline {
   readonly #nxFlags: readonly string[];
   readonly #stages: Stage[] = [];
   readonly #partLines: string[] = [];
+  /** A shared preparation has failed, so later parts may test an earlier build. */
+  #isUnprepared = false;
 
   constructor(root: string, nxFlags: readonly string[]) {
     this.root = root;
@@ -43,7 +45,10 @@ export class Pipeline {
   }
 
   /** Times the stages that `run` adds, and records the durations of their test files. */
-  async part(name: string, run: () => void | Promise<void>): Promise<void> {
+  async part(
+    name: string,
+    run: () => void | Promise<void>,
+  ): Promise<{ hasPassed: boolean; seconds: number }> {
     process.stdout.write(`==== part ${name}\n`);
     const [startMs, first] = [Date.now(), this.#stages.length];
     await run();
@@ -55,6 +60,8 @@ export class Pipeline {
       .sort((a, b) => b.seconds - a.seconds)
       .map(({ file, seconds }) => `${seconds.toFixed(1)}\t${file}\n`);
     writeAtomically(path.join(this.root, DURATIONS_FOLDER, `${name}.tsv`), rows.join(''));
+    const hasPassed = results.failed.length === 0 && !this.#isUnprepared;
+    return { hasPassed, seconds: secondsSince(startMs) };
   }
 
   /** Runs a stage that counts as one test. */
@@ -64,7 +71,8 @@ export class Pipeline {
 
   /** Like `step`, for a preparation that several parts share. */
   once(name: string, run: () => boolean): void {
-    if (!this.#stages.some((stage) => stage.name === name)) this.step(name, run);
+    if (this.#stages.some((stage) => stage.name === name)) return;
+    if (this.#stage(name, () => oneResult(name, run())).passed === 0) this.#isUnprepared = true;
   }
 
   skip(name: string, skipped: readonly string[]): void {

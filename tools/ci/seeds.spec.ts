@@ -76,7 +76,7 @@ test('the regular simulations use no fresh seeds, and the long ones do', async (
   const pairs = jest.spyOn(pipeline, 'commandsInPairs').mockResolvedValue();
   await PARTS.find(({ name }) => name === 'simulation')?.run(pipeline);
   expect(pairs.mock.calls[0]?.[0].join()).toMatch(/^(?!.*--fresh).*--seeds/);
-  expect((await runPart(LONG_PARTS, 'accidents', ROOT)).commands[0]?.[0]).toContain('--fresh');
+  expect((await runPart(LONG_PARTS, 'simulations', ROOT)).commands[0]?.[0]).toContain('--fresh');
 });
 
 test('no test takes its seed from the clock or from the system', () => {

@@ -23,6 +23,15 @@ test('selects parts and files by name, and rejects an unknown one', () => {
   expect(() => names('none.spec.ts')).toThrow('none.spec.ts does not exist');
 });
 
+test('the gate includes the regular parts, and fails a part that cannot run', async () => {
+  expect(names('--gate')).toEqual(expect.arrayContaining([...(names() ?? []), 'storms']));
+  const pipeline = new Pipeline(new TestWorkspace().root, []);
+  const [helm] = selectParts(['--gate', 'helm'], {})?.parts ?? [];
+  expect(await pipeline.part('helm', () => helm?.run(pipeline))).toMatchObject({
+    hasPassed: false,
+  });
+});
+
 test('a complete regular run lists the long parts as skipped', () => {
   expect(selectParts([])?.omitted).toContain('.ci/run --long mutants');
   expect(selectParts(['--long'])?.omitted).toEqual([]);
