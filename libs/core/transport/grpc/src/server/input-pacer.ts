@@ -24,7 +24,7 @@ const QUIET_MS = 750;
 /** These limit how far idle time advances a connection's turn, and earlier input delays it. */
 const CREDIT_MS_MAX = 2;
 const DEBT_MS_MAX = 100;
-/** The most that a call or so much input is charged, since a pause of the process is not the client's fault. */
+/** The largest charge for a call or for this much input. A longer time is a pause of the process. */
 const UNIT_MS_MAX = 0.2;
 const UNIT_BYTES = 256;
 /** The server is *behind* if every iteration has left input unread for this long. */
