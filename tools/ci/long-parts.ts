@@ -105,7 +105,10 @@ export const LONG_PARTS: readonly Part[] = [
   {
     name: 'exhaustive',
     summary: 'Every case of the tests that otherwise run a sample, such as all crash points',
-    run: (pipeline) => runFiles(pipeline, exhaustiveFiles(), { ALL: '1' }),
+    run(pipeline) {
+      runFiles(pipeline, exhaustiveFiles(), { ALL: '1' });
+      runCommands(pipeline, 'npm run -s sim:explore -- --deep');
+    },
   },
   {
     name: 'damage',

@@ -43,13 +43,20 @@ export interface Simulator {
   shrinkScenario(scenario: Scenario): { scenario: Scenario; outcome: Outcome; runs: number };
 }
 
-/** Returns the path of a temporary bundle, which disposal removes. */
 export async function bundleSimulator(
   level: string,
   mutant?: Mutant,
 ): Promise<{ file: string } & Disposable> {
   const entry = ENTRIES[level];
   if (entry === undefined) throw new UsageError('--level must be 1 or 2');
+  return bundleEntry(entry, mutant);
+}
+
+/** Returns the path of a temporary bundle, which disposal removes. */
+export async function bundleEntry(
+  entry: string,
+  mutant?: Mutant,
+): Promise<{ file: string } & Disposable> {
   const file = path.join(fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-sim-')), 'sim.cjs');
   await build({
     entryPoints: [path.join(ROOT, entry)],

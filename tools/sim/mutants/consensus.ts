@@ -1,4 +1,4 @@
-/** Level 1 mutants: Raft and the log. */
+/** Mutants of Raft and the log. */
 import type { Mutant } from './mutant.js';
 
 export const CONSENSUS: Mutant[] = [
@@ -229,5 +229,32 @@ export const CONSENSUS: Mutant[] = [
     file: 'libs/core/raft/src/step/step-leader.ts',
     find: "peer.paused = false;\n  if (peer.state === 'snapshot')",
     replace: "if (peer.state === 'snapshot')",
+  },
+];
+
+export const CONSENSUS_UNIT: Mutant[] = [
+  {
+    id: '540',
+    what: "a rejected vote's commit index is adopted although the entry has another term",
+    tests: 'raft/src/step/follower-rules',
+    file: 'libs/core/raft/src/election/election.ts',
+    find: 'if (!r.log.matches(m.commit, m.logTerm)) return;',
+    replace: 'if (m.commit > r.log.lastIndex) return;',
+  },
+  {
+    id: '541',
+    what: 'a configuration change is applied ahead of the local write',
+    tests: 'raft/src/log/apply',
+    file: 'libs/core/raft/src/log/apply.ts',
+    find: 'r.appliesAhead && !r.log.hasUnappliedConfChange',
+    replace: 'r.appliesAhead',
+  },
+  {
+    id: '542',
+    what: 'the state machine may persist an entry whose write is still in flight',
+    tests: 'raft/src/log/apply',
+    file: 'libs/core/raft/src/raw-node.ts',
+    find: 'applying > this.#raft.unstable.durableIndex',
+    replace: 'applying > this.#raft.unstable.emittedIndex',
   },
 ];

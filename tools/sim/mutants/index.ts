@@ -5,7 +5,7 @@ import { ACCIDENTS, ACCIDENTS_UNIT } from './accidents.js';
 import { ARCHIVE } from './archive.js';
 import { AUTO_JOIN } from './auto-join.js';
 import { CLUSTER } from './cluster.js';
-import { CONSENSUS } from './consensus.js';
+import { CONSENSUS, CONSENSUS_UNIT } from './consensus.js';
 import { DAMAGE_UNIT } from './damage.js';
 import { FAILOVER, FAILOVER_UNIT } from './failover.js';
 import { FEED_UNIT } from './feed.js';
@@ -26,6 +26,7 @@ const LEVELS = {
   2: [CLUSTER, MEMBERSHIP, READ_CACHE, PLACEMENT, ARCHIVE, AUTO_JOIN, UPGRADE, FAILOVER],
   accidents: [ACCIDENTS, RECOVERY, REGRESSIONS],
   unit: [
+    CONSENSUS_UNIT,
     UPGRADE_UNIT,
     ACCIDENTS_UNIT,
     RECOVERY_UNIT,
