@@ -118,6 +118,30 @@ describe('a starting gateway', () => {
     expect(servedDuring(ms)).toBe('production');
   });
 
+  test.each([STAGING, RESTORED])('leaves $name when most endpoints return', (stranger) => {
+    start(stranger, 'axy');
+    startGateway('abc');
+    expect(servedDuring(60_000)).toBe(stranger.name);
+    expect(log.join()).toContain('lacks most of the endpoints');
+    start(PRODUCTION, 'bc');
+    clock.run(500);
+    expect([servedDuring(9_000), servedDuring(60_000)]).toEqual(['', 'production']);
+  });
+
+  test.each([
+    ['one address is reused', 'ade', 'b', 60_000],
+    ['most addresses are reused much later', 'ade', 'bc', 3_700_000],
+    ['it had most endpoints at first', 'abc', 'bc', 60_000],
+  ])('keeps its cluster if %s', (_, members, reused, ms) => {
+    start(PRODUCTION, members);
+    startGateway('abc');
+    clock.run(ms);
+    start(PRODUCTION, 'ade');
+    start(STAGING, reused);
+    clock.run(1_000);
+    expect(servedDuring(60_000)).toBe('production');
+  });
+
   test('serves only the cluster of its discovery token', () => {
     start(STAGING, 'a');
     startGateway('').suggest(['a', 'b', 'c'], PRODUCTION.id);
@@ -131,6 +155,16 @@ describe('a starting gateway', () => {
     startGateway('a').expectDiscovery();
     expect([servedDuring(900), servedDuring(900)]).toEqual(['', 'production']);
   });
+});
+
+test('a restored copy that takes one retired endpoint during an outage is ignored', () => {
+  start(PRODUCTION, 'bc');
+  startGateway('abc');
+  clock.run(1_000);
+  stop('bc');
+  clock.run(1_000);
+  start(RESTORED, 'a');
+  expect(servedDuring(120_000)).toBe('');
 });
 
 describe.each(['abc', 'a'])('a running gateway with the endpoints %s', (seeds) => {

@@ -1,7 +1,7 @@
 /**
  * Chooses the cluster that a gateway serves. Addresses are reused, so an endpoint may lead to an unrelated
- * cluster, and the first response is no evidence. Both functions return the responders of the chosen
- * cluster, or null if the gateway must wait.
+ * cluster, and the first response is no evidence. The `choose` functions return the responders of the
+ * chosen cluster, or null if the gateway must wait.
  */
 import type { MembersFrame } from '@conclave/wire';
 
@@ -49,11 +49,16 @@ export function chooseFirstCluster(
   const sole = onlyOne(clusters);
   if (sole === null) return null;
   if (isContradicted) return coversMost(urlsOf(sole), seeds) ? after(START_MS, sole) : null;
-  const listed = sole.flatMap(({ report }) => report.members.flatMap(({ linkUrls }) => linkUrls));
   // The silent endpoints may be retired members of this cluster, or the members of another one.
-  if (!coversMost([...urlsOf(sole), ...listed], urls)) return after(START_MS, sole);
+  if (!coversMost(knownUrlsOf(sole), urls)) return after(START_MS, sole);
   // Without a leader, the list may be that of a cluster that a restore has replaced.
   return after(sole.some(({ report }) => report.leaderId !== 0n) ? 0 : RESPONSE_MS, sole);
+}
+
+/** Reports whether the first cluster was chosen only because no other one responded. */
+export function isProvisional({ seeds, publishedId }: ChoiceFacts, chosen: Cluster): boolean {
+  if (seeds.length === 0 || chosen[0]?.clusterId === publishedId) return false;
+  return !coversMost(knownUrlsOf(chosen), seeds);
 }
 
 /** Chooses the cluster that has replaced the served one, which is unreachable. */
@@ -69,9 +74,9 @@ export function chooseSuccessor(
     const displaced = voters.filter(({ id }) => cluster.some(({ ownerId }) => ownerId === id));
     if (2 * displaced.length > voters.length) return true;
     if (cluster.some(({ isReused }) => isReused)) return false;
-    // A restored cluster may be smaller.
+    // A restored cluster may be smaller. At a retired address, it may be a copy for tests.
     if (cluster.some(({ report }) => (report.recoveryStamp ?? 0) > served.recoveryStamp))
-      return true;
+      return displaced.length > 0 || coversMost(urlsOf(atSeeds), seeds);
     return coversMost(urlsOf(atSeeds.filter(({ ownerId }) => ownerId !== 0n)), seeds);
   };
   return publishedCluster(facts) ?? onlyOne(clustersOf(responders).filter(isSuccessor));
@@ -98,7 +103,7 @@ function clustersOf(responders: readonly Responder[]): Cluster[] {
 }
 
 /** While TLS is being enabled, an address is listed with both schemes. It counts once. */
-function coversMost(urls: readonly string[], all: readonly string[]): boolean {
+export function coversMost(urls: readonly string[], all: readonly string[]): boolean {
   const addressOf = (url: string): string => url.replace(/^https?:/, '');
   const [covered, addresses] = [new Set(urls.map(addressOf)), new Set(all.map(addressOf))];
   return 2 * [...addresses].filter((address) => covered.has(address)).length > addresses.size;
@@ -106,6 +111,11 @@ function coversMost(urls: readonly string[], all: readonly string[]): boolean {
 
 function urlsOf(cluster: Cluster): string[] {
   return cluster.map(({ url }) => url);
+}
+
+/** Includes the members that have not responded. */
+function knownUrlsOf(cluster: Cluster): string[] {
+  return cluster.flatMap(({ url, report }) => [url, ...report.members.flatMap((m) => m.linkUrls)]);
 }
 
 function onlyOne(clusters: readonly Cluster[]): Cluster | null {

@@ -16,7 +16,13 @@ import { type Channel, type Clock, type Probe, assert, hexId } from '@conclave/b
 import type { HelloResponse, MembersFrame, RefusalCode } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import type { Router } from '../router.js';
-import { START_MS, chooseFirstCluster, chooseSuccessor } from './cluster-choice.js';
+import {
+  START_MS,
+  chooseFirstCluster,
+  chooseSuccessor,
+  coversMost,
+  isProvisional,
+} from './cluster-choice.js';
 import { ServedTimeline } from './served-timeline.js';
 
 type LinkRouter = Pick<Router, 'linkUp' | 'linkDown' | 'memberReport' | 'timelineChanged'>;
@@ -91,12 +97,17 @@ const NO_AUTH_REPORT = { appliedIndex: 0, isAuthEnabled: false };
 const ENDPOINTS_MAX = 256;
 /** Without any link for this long, the member list may be older than the DNS records. */
 const LIST_TRUSTED_MS = 60_000;
+/** Later, another cluster at most seeds suggests reused addresses, rather than the end of an outage. */
+const PROVISIONAL_MS = 3_600_000;
+const CHOICE_WITHDRAWN = 'most endpoints belong to another cluster';
+const ENDPOINTS_ADVICE =
+  'start the missing members, or restart the gateway with only the current members in --endpoints';
 
 export class LinkPool {
   readonly #options: Pick<RouterOptions, 'orphanMs'>;
   readonly #ports: LinkPoolPorts;
   readonly #router: LinkRouter;
-  readonly #timeline = new ServedTimeline();
+  #timeline = new ServedTimeline();
   readonly #endpoints = new Map<string, PeerEndpoint>();
   /** The link ID of each member. A link to another timeline is not listed. */
   readonly #linked = new Map<bigint, number>();
@@ -113,6 +124,9 @@ export class LinkPool {
   #publishedId: bigint | null | 'unread' = null;
   readonly #held = new Map<PeerEndpoint, HeldLink>();
   #loggedResponders = '';
+  #provisionalUntilMs = -Infinity;
+  /** A provisional choice was contradicted. The next one is made once all streams have ended. */
+  #isWithdrawn = false;
   /** When the last link ended. Only meaningful while there are no links. */
   #linklessSinceMs = 0;
   #nextLinkId = 1;
@@ -166,6 +180,8 @@ export class LinkPool {
     endpoint.dial = this.#ports.dial(endpoint.url, {
       clusterId: () => (this.#isOrphaned() ? 0n : this.#clusterId),
       connected: (member) => {
+        if (this.#isWithdrawn)
+          return this.#isOrphaned() ? this.#hold(endpoint, member) : CHOICE_WITHDRAWN;
         const isChoosing = this.#clusterId === 0n || this.#isOrphaned();
         if (isChoosing && member.clusterId !== this.#clusterId) return this.#hold(endpoint, member);
         const link = this.#connected(endpoint, member);
@@ -174,9 +190,34 @@ export class LinkPool {
       },
       refused: (code) => {
         const hasLeader = this.#timeline.hasLeader(this.#ports.clock.monotonicMs());
-        if (code === 'other-cluster' && hasLeader) endpoint.isReused = true;
+        if (code !== 'other-cluster' || !hasLeader) return;
+        endpoint.isReused = true;
+        this.#withdrawIfContradicted();
       },
     });
+  }
+
+  get #seeds(): string[] {
+    return [...this.#endpoints.values()].flatMap(({ url, isSeed }) => (isSeed ? url : []));
+  }
+
+  #withdrawIfContradicted(): void {
+    const { clock, probe } = this.#ports;
+    if (clock.monotonicMs() >= this.#provisionalUntilMs) return;
+    const urls = this.#seeds.filter((url) => this.#endpoints.get(url)?.isReused);
+    if (this.#publishedId === this.#clusterId || !coversMost(urls, this.#seeds)) return;
+    probe.log('error', `leaving this cluster, because ${CHOICE_WITHDRAWN}`, {
+      'cluster-id': hexId(this.#clusterId),
+      url: urls.join(),
+      advice: 'check it for misdirected writes, and remove retired addresses from --endpoints',
+    });
+    this.#provisionalUntilMs = -Infinity;
+    this.#isWithdrawn = true;
+    for (const endpoint of this.#endpoints.values()) {
+      if (endpoint.memberId === 0n) continue;
+      endpoint.dial?.close(CHOICE_WITHDRAWN);
+      this.#dial(endpoint);
+    }
   }
 
   /** Reports whether no member has been reachable for so long that all streams have ended. */
@@ -218,15 +259,15 @@ export class LinkPool {
       const ownerId = this.#ownerOf(endpoint);
       return report === null ? [] : { url, isReused, ownerId, clusterId: member.clusterId, report };
     });
-    const seeds = [...this.#endpoints.values()].flatMap(({ url, isSeed }) => (isSeed ? url : []));
+    const seeds = this.#seeds;
     const facts = { responders, seeds, publishedId: this.#publishedId };
     const sinceMs = Math.min(...[...this.#held.values()].map((held) => held.sinceMs));
     const waitedMs = this.#ports.clock.monotonicMs() - sinceMs;
     const served = { members: this.#list, recoveryStamp: this.#timeline.recoveryStamp };
-    const chosen =
-      this.#list.length === 0
-        ? chooseFirstCluster(facts, [...this.#endpoints.keys()], waitedMs)
-        : chooseSuccessor(facts, served);
+    const isFirst = this.#list.length === 0 || this.#isWithdrawn;
+    const chosen = isFirst
+      ? chooseFirstCluster(facts, this.#isWithdrawn ? seeds : [...this.#endpoints.keys()], waitedMs)
+      : chooseSuccessor(facts, served);
     if (chosen?.[0] === undefined) {
       if (waitedMs >= START_MS / 2) this.#logResponders();
       return;
@@ -234,6 +275,14 @@ export class LinkPool {
     const urls = chosen.map(({ url }) => url);
     if (this.#clusterId !== 0n) this.#forgetCluster(urls);
     this.#clusterId = chosen[0].clusterId;
+    this.#provisionalUntilMs = -Infinity;
+    if (isFirst && isProvisional(facts, chosen)) {
+      this.#provisionalUntilMs = this.#ports.clock.monotonicMs() + PROVISIONAL_MS;
+      this.#ports.probe.log('warn', 'serving a cluster that lacks most of the endpoints', {
+        'cluster-id': hexId(this.#clusterId),
+        advice: ENDPOINTS_ADVICE,
+      });
+    }
     this.#endHolding(urls);
   }
 
@@ -256,11 +305,7 @@ export class LinkPool {
     this.#ports.probe.log(
       'warn',
       'waiting, because an endpoint may belong to an unrelated cluster',
-      {
-        endpoints,
-        advice:
-          'start the missing members, or restart the gateway with only the current members in --endpoints',
-      },
+      { endpoints, advice: ENDPOINTS_ADVICE },
     );
   }
 
@@ -296,6 +341,11 @@ export class LinkPool {
     this.#list = [];
     this.#forgetPositions();
     for (const each of this.#endpoints.values()) each.lastMemberId = 0n;
+    if (!this.#isWithdrawn) return;
+    this.#isWithdrawn = false;
+    // The recoveries of an unrelated cluster must not make the next one look outdated.
+    this.#timeline = new ServedTimeline();
+    this.#router.timelineChanged();
   }
 
   #connected(
