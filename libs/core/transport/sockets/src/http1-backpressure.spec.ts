@@ -57,6 +57,7 @@ test.each([
   [100, false, 5],
   [400, false, 1],
   [400, true, 5],
+  [4_000, false, 5],
 ])(
   '%i ms after a renewal (ended: %s), a busy server starts %i requests',
   async (ms, hasEnded, expected) => {

@@ -16,6 +16,8 @@ const BUSY_MS = 1_000;
 /** On a busy server, iterations are this short while an urgent request is late. */
 const SHORT_ITERATION_MS = 4;
 const LATE_MS = 300;
+/** An older request is a stream, or has a slow client. */
+const STREAM_MS = 3_000;
 /** Renewals and monitoring never wait. Only its body shows whether a v2 `PUT` is a renewal. */
 const URGENT =
   /^PUT \/v2\/keys|^\w+ \/(?:api\/renew|v3\w*\/(?:kv\/)?lease\/keepalive|health|livez|readyz|metrics|version)/;
@@ -72,8 +74,15 @@ export class Http1Backpressure {
     const spentMs = nowMs - this.#iterationStartMs;
     if (spentMs > LONG_ITERATION_MS) this.#busyUntilMs = nowMs + BUSY_MS;
     if (spentMs <= SHORT_ITERATION_MS || nowMs >= this.#busyUntilMs) return true;
-    const [oldestMs = nowMs] = this.#urgent.values();
-    return spentMs <= LONG_ITERATION_MS && nowMs - oldestMs < LATE_MS;
+    return spentMs <= LONG_ITERATION_MS && !this.#hasLateRequest(nowMs);
+  }
+
+  #hasLateRequest(nowMs: number): boolean {
+    for (const [response, startMs] of this.#urgent) {
+      if (nowMs - startMs < STREAM_MS) return nowMs - startMs >= LATE_MS;
+      this.#urgent.delete(response);
+    }
+    return false;
   }
 
   get isBusy(): boolean {

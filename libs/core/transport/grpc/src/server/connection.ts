@@ -113,6 +113,10 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     if (this.#state !== 'closing' && this.#state !== 'closed') this.#streams.allowStreams(count);
   }
 
+  get isSuspendable(): boolean {
+    return this.#state === 'open' && this.#streams.isSuspendable;
+  }
+
   countUnanswered(): number {
     return this.#streams.countUnanswered();
   }

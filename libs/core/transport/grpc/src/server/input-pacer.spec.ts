@@ -6,7 +6,12 @@ import { NO_PROBE } from '@conclave/base';
 import { CALLS_PER_ITERATION, InputPacer } from './input-pacer.js';
 
 const FULL = 'x'.repeat(64 * 1024);
-const IDLE = { peer: { address: '' }, countUnanswered: () => 0, allowStreams() {} };
+const IDLE = {
+  isSuspendable: true,
+  peer: { address: '' },
+  countUnanswered: () => 0,
+  allowStreams() {},
+};
 
 let nowMs: number;
 let pacer: InputPacer;
@@ -108,18 +113,33 @@ test.each([
 );
 
 test.each([
-  ['never empty', FULL, true],
-  ['emptied by each read', `${FULL}x`, false],
-])('a single connection whose socket is %s', async (_name, chunk, isSuspended) => {
-  const connection = await connect(1_000, 20);
+  ['is never empty', [FULL], true, true],
+  ['is never empty, but exempt', [FULL], false, false],
+  ['is emptied by each read', [`${FULL}x`], true, false],
+  ['is emptied during each pause', [FULL, FULL, 'x'], true, false],
+])('a single connection that %s', async (_name, chunks, isSuspendable, isSuspended) => {
+  const connection = Object.assign(await connect(1_000), { isSuspendable });
+  const socket = Object.assign(connection.socket, { bytesRead: 0 });
   const states: boolean[] = [];
   for (let i = 0; i < 120; i++) {
-    while (!connection.socket.isPaused()) connection.socket.push(chunk);
+    while (!socket.isPaused()) {
+      for (const chunk of chunks) {
+        socket.bytesRead += chunk.length;
+        socket.push(chunk);
+      }
+    }
+    nowMs += 20;
     await nextIteration();
     jest.advanceTimersByTime(10);
     states.push(connection.isSuspended);
   }
   expect([...new Set(states.slice(60))]).toEqual([isSuspended]);
+});
+
+test('a burst after a silence does not suspend its connection', async () => {
+  const connection = await connect(1_000);
+  for (; nowMs < 10_000; nowMs += 2_000) connection.socket.push('a');
+  expect(connection.isSuspended).toBe(false);
 });
 
 test('expensive reads are processed in slices, completely and in order', async () => {

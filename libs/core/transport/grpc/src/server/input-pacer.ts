@@ -161,8 +161,9 @@ export class InputPacer {
   }
 
   #suspend(paced: PacedSocket, nowMs: number): void {
+    if (!paced.connection.isSuspendable) return;
     this.#throttled.delete(paced);
-    if (paced.socket.destroyed || this.#suspensions.has(paced.connection)) return;
+    if (this.#suspensions.has(paced.connection)) return;
     this.#busyCalls += (Math.max(BUSY_CALLS, paced.recentCalls / 2) - this.#busyCalls) / 8;
     this.#suspensions.add(paced.connection, paced.recentCalls, nowMs);
     paced.startReading();
@@ -231,10 +232,7 @@ export class InputPacer {
       // This emits the buffered input synchronously.
       for (let left = socket.readableLength; left > 0 && paced.slot < 0;)
         left -= (socket.read() as Buffer | null)?.length ?? left;
-      if (paced.slot < 0) {
-        socket.resume();
-        paced.startReading();
-      }
+      if (paced.slot < 0) paced.resume();
       // The time also drifts, so that a succession of new connections cannot starve the others.
       const driftMs = (paced.dueMs - dueMs) / (4 * (this.#paused.size + 1));
       this.#virtualMs = Math.max(dueMs, this.#virtualMs + driftMs);

@@ -125,14 +125,15 @@ test('a client of the HTTP APIs is not suspended', () => {
 });
 
 test.each([
-  ['on time', true],
-  ['late', false],
-  ['suspended', false],
-])('cancellations close a connection that is %s: %s', (state, isClosed) => {
+  [50, 'on time', true],
+  [50, 'late', false],
+  [50, 'suspended', false],
+  [2_000, 'suspended', true],
+])('%i cancellations close a connection that is %s: %s', (count, state, isClosed) => {
   const wire = new Wire({ resetBurst: 5, resetsPerSecond: 1 }).feed(HELLO);
   wire.isLate = state === 'late';
   if (state === 'suspended') wire.connection.allowStreams(0);
-  for (let id = 1; id < 100; id += 2)
+  for (let id = 1; id < 2 * count; id += 2)
     wire.feed(Buffer.concat([call(id, 'a', requestTo('Hang')), reset(id)]));
   expect(wire.transcript().join().includes('too_many_resets')).toBe(isClosed);
 });

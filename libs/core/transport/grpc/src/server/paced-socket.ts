@@ -17,6 +17,7 @@ const RECENT_MS = 3_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 interface NativeStream {
+  readonly bytesRead?: number;
   readonly _handle?: { readonly reading?: boolean; readStop(): void; readStart(): void } | null;
 }
 
@@ -49,6 +50,8 @@ export class PacedSocket implements HeapItem {
   readonly socket: Readable & NativeStream;
   /** Since when the kernel may have more input than the last read has returned. */
   #remainderMs = Number.POSITIVE_INFINITY;
+  /** After the last full read. */
+  #bytesRead = 0;
   #intervalStartMs = NEVER;
   #interval: NodeJS.Timeout | null = null;
   #isStopped = false;
@@ -61,7 +64,17 @@ export class PacedSocket implements HeapItem {
   /** The rest of a backlog arrives in the iteration that has processed its start. */
   received(bytes: number, iteration: number, nowMs: number): void {
     this.unreadSinceMs = iteration === this.iteration ? Math.min(nowMs, this.#remainderMs) : nowMs;
-    this.#remainderMs = bytes % FULL_READ_BYTES === 0 ? this.unreadSinceMs : nowMs;
+    this.#remainderMs =
+      bytes % FULL_READ_BYTES === 0 ? this.unreadSinceMs : Number.POSITIVE_INFINITY;
+    if (bytes % FULL_READ_BYTES === 0) this.#bytesRead = this.socket.bytesRead ?? 0;
+  }
+
+  /** Call this when the buffer is empty. A read during the pause may have emptied the socket. */
+  resume(): void {
+    const pausedBytes = (this.socket.bytesRead ?? 0) - this.#bytesRead;
+    if (pausedBytes % FULL_READ_BYTES !== 0) this.#remainderMs = Number.POSITIVE_INFINITY;
+    this.socket.resume();
+    this.startReading();
   }
 
   resizeSlice(bytes: number, calls: number, tookMs: number): void {

@@ -51,6 +51,8 @@ const nowMs = (): number => performance.now();
  */
 const UPLOAD_REPORT_BYTES = 32 * 1024;
 const LARGE_FRAME_BYTES = 8 * 1024;
+/** Calls that the server has delayed time out soon after they are read, so this many count as one reset. */
+const DELAYED_RESETS = 16;
 
 export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<DecodedRequest> {
   readonly limits: GrpcLimits;
@@ -76,6 +78,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   #uploadedBytes = 0;
   /** The announced stream limit. */
   #streamsMax: number;
+  #delayedResets = 0;
   #isExempt = false;
   #usesLeases = false;
   /** The last stream that was opened for renewals. */
@@ -144,7 +147,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   allowStreams(count: number): void {
     const { concurrentStreamsMax } = this.limits;
     const wanted = count === 0 ? 1 : Math.min(concurrentStreamsMax, this.size + count);
-    const streamsMax = this.#mayLimit ? wanted : concurrentStreamsMax;
+    const streamsMax = this.isSuspendable ? wanted : concurrentStreamsMax;
     const isUnneeded = count > 0 && this.#streamsMax - this.size > count / 2;
     if (streamsMax === this.#streamsMax || isUnneeded) return;
     this.#streamsMax = streamsMax;
@@ -158,7 +161,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
       .filter((call) => !call.areHeadersSent || call.queuedBytes > 0).length;
   }
 
-  get #mayLimit(): boolean {
+  get isSuspendable(): boolean {
     const canRenew = !this.#usesLeases || this.#streams.calls.get(this.#renewalId) !== undefined;
     return canRenew && !this.#isExempt;
   }
@@ -175,7 +178,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
     if (!result.ok || result.service !== renewal?.service) return;
     this.#usesLeases = true;
     if (result.headers.method === renewal.path) this.#renewalId = id;
-    if (!this.#mayLimit) this.allowStreams(Number.POSITIVE_INFINITY);
+    if (!this.isSuspendable) this.allowStreams(Number.POSITIVE_INFINITY);
   }
 
   /** Applies a new SETTINGS_INITIAL_WINDOW_SIZE. Returns false if a window overflows. */
@@ -233,17 +236,15 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   onReset(id: number): void {
     this.#unary.openPending();
     const call = this.#streams.calls.get(id);
-    // Calls that the server has delayed time out soon after they are read, which is not abuse.
-    const isDelayed = this.canceled !== null || this.#streamsMax < this.limits.concurrentStreamsMax;
     if (call === undefined) {
-      if (this.#isKnown(id, 'reset_of_idle_stream') && !isDelayed) this.#countReset();
+      if (this.#isKnown(id, 'reset_of_idle_stream')) this.#countReset();
       return;
     }
     // A reset is not rapid if the response has started or the call has been open for a while.
     const isRapid = !call.areHeadersSent && !this.#streams.isOld(id);
     this.#forget(call);
     call.discard();
-    if (isRapid && !isDelayed) this.#countReset();
+    if (isRapid) this.#countReset();
   }
 
   /** Returns false, and fails the connection, if the stream is idle. */
@@ -408,6 +409,8 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   }
 
   #countReset(): void {
+    const isDelayed = this.canceled !== null || this.#streamsMax < this.limits.concurrentStreamsMax;
+    if (isDelayed && ++this.#delayedResets % DELAYED_RESETS !== 0) return;
     if (!this.#floods.allowsReset(nowMs)) this.#owner.rejectAbuse('too_many_resets');
   }
 }

@@ -3,6 +3,7 @@ import { Suspensions } from './suspensions.js';
 
 class Connection {
   peer = { address: '10.0.0.1:1' };
+  readonly isSuspendable = true;
   unanswered = 0;
   readonly allowed: number[] = [];
   countUnanswered = (): number => this.unanswered;

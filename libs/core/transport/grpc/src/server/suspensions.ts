@@ -28,6 +28,7 @@ const STEPS = 10;
 
 export interface Suspendable {
   readonly peer: { readonly address: string };
+  readonly isSuspendable: boolean;
   /** The open calls that have not sent their response. */
   countUnanswered(): number;
   /** Lets the client open this many more streams than it has now. 0 suspends the connection. */
