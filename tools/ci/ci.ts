@@ -14,12 +14,12 @@ import { chooseSeed } from './seeds.js';
 import { type Selection, selectParts, usage } from './selection.js';
 
 function installPrograms(pipeline: Pipeline): void {
-  pipeline.step('install Debian packages', installDebianPackages);
-  pipeline.step('install conda-forge packages', installCondaPackages);
-  pipeline.step('install Schemathesis', installSchemathesis);
-  pipeline.step('build etcd', installEtcd);
-  pipeline.step('build NATS', () => installNats(NEWEST_NATS));
-  pipeline.step('build the checkers', installCheckers);
+  pipeline.once('install Debian packages', installDebianPackages);
+  pipeline.once('install conda-forge packages', installCondaPackages);
+  pipeline.once('install Schemathesis', installSchemathesis);
+  pipeline.once('build etcd', installEtcd);
+  pipeline.once('build NATS', () => installNats(NEWEST_NATS));
+  pipeline.once('build the checkers', installCheckers);
 }
 
 async function main(selection: Selection, gate: GateRecord | null): Promise<void> {
