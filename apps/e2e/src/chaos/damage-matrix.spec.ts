@@ -215,6 +215,8 @@ exhaustiveOnly(test)(
     await healthy(survivor);
     start([joiner]);
     for (const member of [joiner, survivor]) await logged(member, 'no member can join');
+    const add = `etcdctl member add new --peer-urls ${lost.peerUrl} --endpoints ${survivor.clientUrl}`;
+    expect((await operator.shell(add)).stderr).toContain('the only voter is damaged');
     await operator.must(`conclavectl put still serving --endpoints ${survivor.clientUrl}`);
     await stop([survivor, joiner], 'SIGTERM');
     await restoreBackup();

@@ -89,6 +89,7 @@ export interface ApiPorts {
   readonly scheduler: Scheduler;
   /** The size of the state engine on disk, and the part of it that is in use. */
   readonly sizeBytes: () => { readonly total: number; readonly inUse: number };
+  readonly isOnlyCopyDamaged?: () => boolean;
   /** Without it, Maintenance.Snapshot returns UNIMPLEMENTED. */
   readonly backups?: BackupSource;
   /** Without it, passwords can be neither set nor verified. */

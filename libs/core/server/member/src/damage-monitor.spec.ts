@@ -40,6 +40,7 @@ function actionsAfter(
   if (verdict.type === 'damaged' && finish !== first) actions.push('verify again');
   installed += snapshots;
   for (let nowMs = 0; nowMs < 60_000; nowMs += 100) monitor.poll(nowMs);
+  if (monitor.isOnlyCopyDamaged) actions.push('refuse voters');
   return actions;
 }
 
@@ -47,7 +48,8 @@ test('a damaged leader transfers leadership, and stops only if the others have a
   expect(actionsAfter(DAMAGE, [1n, 2n, 3n], [2n, 3n])).toEqual(['transfer to 2', 'stop']);
   expect(actionsAfter(DAMAGE, [1n, 2n, 3n], [3n])).toEqual(['transfer to 3']);
   expect(actionsAfter(DAMAGE, [1n, 2n], [2n, 3n])).toEqual(['transfer to 2']);
-  expect(actionsAfter(DAMAGE, [1n], [2n])).toEqual([]);
+  expect(actionsAfter(DAMAGE, [1n], [2n])).toEqual(['refuse voters']);
+  expect(actionsAfter(INTACT, [1n], [2n])).toEqual([]);
 });
 
 test.each<Verdict>([INTACT, { type: 'unknown', message: 'EMFILE' }])(

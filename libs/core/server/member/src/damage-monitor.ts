@@ -46,6 +46,11 @@ export class DamageMonitor {
     this.#ports = ports;
   }
 
+  get isOnlyCopyDamaged(): boolean {
+    const { memberId } = this.#ports.replica;
+    return this.#damage !== null && this.#ports.voters().every((id) => id === memberId);
+  }
+
   verify(isUrgent: boolean): void {
     const { verifyData } = this.#ports;
     if (verifyData === undefined || this.#isClosed) return;

@@ -182,6 +182,7 @@ export class Member {
       random: random.fork(),
       scheduler,
       sizeBytes: () => this.#engine.sizeBytes(),
+      isOnlyCopyDamaged: () => this.#damage.isOnlyCopyDamaged,
       backups: this.backups,
       newMemberId: (urls) => ports.newMemberId(urls),
       auth: ports.auth,
