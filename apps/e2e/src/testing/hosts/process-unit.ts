@@ -1,6 +1,7 @@
 /** A systemd unit of the package, which runs as a child process with the unit's environment. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { STABLE_LEADER } from '../cluster/cluster.js';
 import { REPO_ROOT } from '../paths.js';
 import { type Bundle, type TestProcess, isReady, startApp, until } from '../process.js';
 
@@ -66,6 +67,7 @@ export class ProcessUnit {
     );
     const variables = [...settings.join('\n').matchAll(/^(\w+)=(.*)$/gm)];
     const env = Object.fromEntries(variables.map(([, name, value]) => [name, value]));
-    return (this.#process = startApp(this.build, [], env, SERVICE_UID));
+    const flags = this.name === 'conclave-node' ? [STABLE_LEADER] : [];
+    return (this.#process = startApp(this.build, flags, env, SERVICE_UID));
   }
 }
