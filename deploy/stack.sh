@@ -67,14 +67,16 @@ rotate_ca() {
   echo "the servers have completed the stage $1; give the files in certs:/certs/clients to all clients before the next stage"
 }
 
-# The second run distributes the list, and issues new certificates for CERTS_USERS.
+# The second run distributes the list, and issues new certificates for CERTS_USERS. The third commits the list.
 revoke() {
   [ -n "$(matching certs)" ] || fail 'COMPOSE_FILE does not list deploy/secure.yml'
   if [ -f "$1" ]; then input=$1 name=/dev/shm/user.crt; else input=/dev/null name=$1; fi
   run certs sh -ec 'hash etcd || { echo "this requires an image of release 0.5.0 or later" >&2; exit 1; }
     cat > /dev/shm/user.crt; conclavectl certs revoke /certs/authority "$0"' "$name" < "$input" > /dev/null
   run certs
-  echo "revoked $1; existing connections stay open, so to end their access too, delete the user"
+  echo "revoked $1"
+  run conclavectl certs revoke /certs ||
+    echo "warning: the servers have the list and reject new connections, but existing ones stay open; to end their access, delete the user" >&2
 }
 
 secure_feed() {

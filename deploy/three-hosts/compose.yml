@@ -38,22 +38,12 @@ x-server: &server
       - |
         test ! -e /dev/shm/healthy || { sleep 30; rm /dev/shm/healthy; }
         exec 3<>/dev/tcp/127.0.0.1/$$HEALTH_PORT && printf 'GET /health HTTP/1.0\r\n\r\n' >&3 &&
-          read -t 10 -r _ code _ <&3 && test $$code = 200 && : > /dev/shm/healthy
+          read -t 10 -r _ code _ <&3 && test $$code = 200 && test ! -e /tmp/starting && : > /dev/shm/healthy
     interval: 2s
     timeout: 60s
     retries: 8
     # A member that joins or restores must first copy all data.
     start_period: 10m
-
-# The health check of `access` and `renewal`. Both only sleep in an image of release 0.4.0, which lacks `etcd`, so a
-# downgrade can keep this file and with it the revocations.
-x-background-health: &background-health
-  test: |
-    test ! -e /dev/shm/healthy || { sleep 600; rm /dev/shm/healthy; }
-    test -e /tmp/ready && : > /dev/shm/healthy
-  interval: 2s
-  timeout: 11m
-  start_period: 10m
 
 x-no-backup: &no-backup
   AWS_SECRET_ACCESS_KEY: ''
@@ -117,14 +107,20 @@ services:
       - gateway-secrets:/volumes/gateway
       - discovery-secrets:/volumes/discovery
       - nats-secrets:/volumes/nats
-      - access-secrets:/volumes/access
       - grafana-secrets:/volumes/grafana
       - host-state:/state
 
   member:
     <<: *server
     network_mode: host
-    command: [conclave-node]
+    # A second process applies access.yml if the cluster is new, and exits. The health check waits for it.
+    command:
+      - sh
+      - -c
+      - |
+        : > /tmp/starting
+        ({ cd /secrets/access && conclavectl compose init-access; rm /tmp/starting; } &)
+        exec conclave-node
     environment: *member-environment
     volumes:
       - member-data:/data
@@ -204,7 +200,7 @@ services:
       timeout: 60s
       start_period: 10m
 
-  # Renews the certificates, and gives the servers the revocation list. It has the CA's key, and therefore no network.
+  # Renews the certificates, and gives the servers pki/revoked.crl. It has the CA's key, and therefore no network.
   renewal:
     <<: *server
     network_mode: none
@@ -223,30 +219,14 @@ services:
       - gateway-secrets:/volumes/gateway
       - discovery-secrets:/volumes/discovery
       - nats-secrets:/volumes/nats
-      - access-secrets:/volumes/access
       - host-state:/state
-    healthcheck: *background-health
-
-  # Applies access.yml to a new cluster, and exchanges the revocation list with the other hosts through the cluster.
-  access:
-    <<: *server
-    network_mode: host
-    working_dir: /project
-    command:
-      [
-        sh,
-        -c,
-        '! hash etcd || exec conclavectl compose run-access; touch /tmp/ready; exec sleep infinity',
-      ]
-    environment:
-      <<:
-        - *no-backup
-        - &as-root
-          CONCLAVECTL_CACERT: /project/pki/ca.crt
-          CONCLAVECTL_CERT: /project/pki/user-root.crt
-          CONCLAVECTL_KEY: /project/pki/user-root.key
-    volumes: ['access-secrets:/project:ro', 'host-state:/state']
-    healthcheck: *background-health
+    healthcheck:
+      test: |
+        test ! -e /dev/shm/healthy || { sleep 600; rm /dev/shm/healthy; }
+        test -e /tmp/ready && : > /dev/shm/healthy
+      interval: 2s
+      timeout: 11m
+      start_period: 10m
 
   # Validates .env without changing anything, and waits until the other members have a quorum.
   check:
@@ -276,7 +256,9 @@ services:
     entrypoint: [as-owner, conclavectl]
     tmpfs: ['/data:ro', '/run/scratch:mode=1777']
     environment:
-      <<: *as-root
+      CONCLAVECTL_CACERT: /project/pki/ca.crt
+      CONCLAVECTL_CERT: /project/pki/user-root.crt
+      CONCLAVECTL_KEY: /project/pki/user-root.key
       TMPDIR: /run/scratch
       CONCLAVECTL_DEPLOYMENT: compose
       CONCLAVECTL_DEPLOYMENT_UNIT: member
@@ -334,7 +316,6 @@ volumes:
   gateway-secrets:
   discovery-secrets:
   nats-secrets:
-  access-secrets:
   grafana-secrets:
   prometheus-data:
   grafana-data:

@@ -34,6 +34,11 @@ export const ADVICE: Readonly<Record<string, string>> = {
   'quota-exceeded':
     'The write would grow a full prefix. The text normally continues with `for prefix "<prefix>": <used> of <limit> bytes used`, or `keys used`. Delete keys under that prefix, or raise its limit with `conclavectl quota set`.',
   'invalid-quota': 'Correct the prefix or the priority.',
+  'invalid-revocation':
+    'Send serial numbers in lowercase hexadecimal without leading zeros, and no empty name.',
+  'clocks-differ':
+    'A user is revoked by time of issue. Correct the wrong clock, or revoke the certificate by its file.',
+  'too-many-revocations': 'Delete the user, or rotate the CA.',
   'too-many-quotas': 'Remove a quota, or use one quota for a shorter, shared prefix.',
   'quota-not-found': 'The prefix must match exactly. Check it with `conclavectl quota list`.',
   'catching-up':

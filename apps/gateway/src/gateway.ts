@@ -116,8 +116,8 @@ export class Gateway {
       { ...ports, tls: tls.peers, certificates: tls, settings, telemetry, startBeat: beats.start },
       config.name,
     );
-    const ready = (): void => this.#ready();
-    const core = new GatewayCore(options, { ...ports, dial, ready }, config.endpoints);
+    const corePorts = { ...ports, dial, ready: () => this.#ready(), revoked: tls };
+    const core = new GatewayCore(options, corePorts, config.endpoints);
     this.#core = core;
     this.#view = new ClusterView(core.router);
     this.#loop = heartbeat(periodicWork(core, beats), options.silentMs, ports);

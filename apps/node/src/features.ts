@@ -20,7 +20,7 @@ import {
   runArchiveProcess,
 } from '@conclave/backup/node';
 import type { Tracer } from '@conclave/base';
-import { makeSelfSigned } from '@conclave/certs';
+import { PUBLISHED_LISTS_KEY, makeSelfSigned, signedSerials } from '@conclave/certs';
 import { attachConsole, newTrafficCounter } from '@conclave/console-server/node';
 import { CopyWatch } from '@conclave/copy-watch';
 import { attachDiscovery, findMembers } from '@conclave/discovery/node';
@@ -43,6 +43,7 @@ import {
   type OptionalConfig,
   type StartupFeatures,
   flagGroups,
+  importPublishedRevocations,
   loadNodeConfig,
 } from '@conclave/node';
 import { exportOverOtlp } from '@conclave/otlp';
@@ -157,6 +158,7 @@ function nodeFeatures(config: ProgramConfig, accessLog: AccessLog | null): NodeF
             attachConsole(node, traffic, backups),
             attachJoining(node),
             attachDiscovery(node),
+            importPublishedRevocations(node, PUBLISHED_LISTS_KEY, signedSerials),
           ];
         },
       };

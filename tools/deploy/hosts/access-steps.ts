@@ -15,15 +15,33 @@ const KEYLESS = "Keep the CA's key off the hosts";
 
 const daysUntil = (time: Date): number => Math.round((time.getTime() - Date.now()) / 86_400_000);
 
-/** One host issues the certificate, another revokes it, and the workstation never has the list. */
-export async function revoke(site: Site): Promise<void> {
-  const [first, second, third] = site.hosts as [Host, Host, Host];
+/** Before finalization, the command fails, but publishes the certificates that its host has issued. */
+export function earlyRevocation(site: Site): string {
+  return `{ ! ${site.script('Withdraw access')}} 2>&1 | grep 'run it on every host'`;
+}
+
+export async function revokeEarly(site: Site): Promise<void> {
+  const [first, , third] = site.hosts as [Host, Host, Host];
   const credentials = await issueCredentials(first, 'app');
   await first.shell('rm -r app');
   assert.deepEqual(await site.portsAccepting(credentials), site.servers());
-  await second.shell(site.script('Withdraw access'));
+  await first.shell(earlyRevocation(site));
   site.withdrawn.push(credentials);
   await until('every host rejects them', 60, () => site.checkWithdrawn());
+  await site.startService(third);
+}
+
+/** One host issues the certificate, another revokes it, and the workstation never has the list. */
+export async function revoke(site: Site): Promise<void> {
+  const [first, second, third] = site.hosts as [Host, Host, Host];
+  await first.conclavectl('upgrade finalize');
+  const credentials = await issueCredentials(first, 'app');
+  await first.shell('rm -r app');
+  assert.deepEqual(await site.portsAccepting(credentials), site.servers());
+  await second.shell(`docker compose stop renewal; ${site.script('Withdraw access')}`);
+  site.withdrawn.push(credentials);
+  await until('every host rejects them', 10, () => site.checkWithdrawn());
+  await second.shell('docker compose start renewal');
   await site.startService(third);
 
   const created = await httpGet(`https://${first.address}:8087/new`, {
@@ -31,7 +49,7 @@ export async function revoke(site: Site): Promise<void> {
   });
   assert.equal(created.status, 400);
   assert.equal(
-    await first.shell("docker compose exec -T access sh -c 'id -u; find /project -name ca.key'"),
+    await first.shell("docker compose exec -T member sh -c 'id -u; find /secrets -name ca.key'"),
     '1000',
   );
 }

@@ -11,9 +11,16 @@ import {
 import { S3Server } from '../../../apps/e2e/src/testing/s3-server.js';
 import { reportSkipped } from '../../ci/skipped.js';
 import { ROOT } from '../../workspace/files.js';
-import { testComposeWithdrawal } from '../compose-withdrawal.js';
+import { issueCredentials, testComposeWithdrawal } from '../compose-withdrawal.js';
 import { run, until } from '../engine.js';
-import { removeCaKey, replaceCa, revoke, twoYears } from './access-steps.js';
+import {
+  earlyRevocation,
+  removeCaKey,
+  replaceCa,
+  revoke,
+  revokeEarly,
+  twoYears,
+} from './access-steps.js';
 import { type Host, OPERATOR_UID } from './host.js';
 import { GUIDE, type Site, UPDATE } from './site.js';
 
@@ -151,9 +158,10 @@ async function rebootWithoutDiscovery(site: Site): Promise<void> {
   }
 }
 
-async function changeImage(site: Site, image: string): Promise<void> {
+async function changeImage(site: Site, image: string, takesFile = true): Promise<void> {
   site.editEnv((text) => text.replace(site.image, image));
   site.image = image;
+  if (takesFile) await site.onWorkstation(`cd conclave; ${site.script(UPDATE)}`);
   const { failures } = site.ledger;
   await rollOut(site);
   assert.equal(site.ledger.failures, failures, site.ledger.lastFailure);
@@ -161,9 +169,14 @@ async function changeImage(site: Site, image: string): Promise<void> {
 
 async function upgrade(site: Site): Promise<void> {
   const [override] = codeBlocks(GUIDE, 'yaml', 'Renew certificates');
-  await site.onWorkstation(`cd conclave; echo '${override}' > compose.override.yml
-    ${site.script(UPDATE).replace(site.image, UPGRADE_IMAGE)}`);
+  await site.onWorkstation(`cd conclave; echo '${override}' > compose.override.yml`);
+  // The previous release's Compose file must work with the new image.
+  await changeImage(site, UPGRADE_IMAGE, false);
   await changeImage(site, UPGRADE_IMAGE);
+  assert.doesNotMatch(
+    await hostsOf(site)[0].shell('docker ps --all --format {{.Names}}'),
+    /access/,
+  );
 }
 
 /** The other hosts and the workstation keep the first access.yml, which grants everything. */
@@ -174,7 +187,7 @@ function withdrawAccess(site: Site): Promise<void> {
     directory: second.directory,
     shell: (script) => second.shell(script),
     servers: () => site.servers(),
-    revocation: site.script('Withdraw access'),
+    revocation: earlyRevocation(site),
     async afterFirstDeclaration() {
       await second.shell(`cp access.yml *.password ${site.original}`);
       for (const host of site.hosts) await site.copyTo(host);
@@ -331,6 +344,11 @@ async function restoreSnapshot(site: Site): Promise<void> {
   const { count } = site.ledger;
   await saveSnapshot(site, first, 'conclave');
   await first.conclavectl('put after-the-snapshot lost');
+  // Without a list, only the members preserve this revocation.
+  site.withdrawn.push(await issueCredentials(first, 'app'));
+  await first.shell('mkdir app/ca; cp app/ca.crt app/ca');
+  await first.conclavectl('certs revoke app/ca app/user.crt');
+  await first.shell('rm -r app');
   await site.followOnAll(RESTORE);
   for (const host of site.hosts) await host.shell(`cp ${site.folder}/backup.snapshot .`);
   await site.followOnAll(RESTORE, 2, accepting('lost-writes'));
@@ -383,10 +401,11 @@ export const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
   upgrade,
   monitor,
   advice: followDoctor,
-  revoke,
+  'revoke-early': revokeEarly,
   'two-years': twoYears,
   'downgrade-reboot-replace': withdrawAccess,
   'copy-host': copyHost,
+  revoke,
   'remove-ca-key': removeCaKey,
   backup: enableBackup,
   'replace-data': replaceData,

@@ -483,7 +483,16 @@ test('withdrawn access stays withdrawn', async () => {
       for (const user of users) certificates.set(user, userTls(site, user));
     },
     async revoke(user) {
-      for (const block of codeBlocks(SECURITY, 'sh', 'Revoke a certificate'))
+      // A cluster that can still be downgraded has only the list.
+      if (OLD_BUILD === null) {
+        const [block = ''] = codeBlocks(SECURITY, 'sh', 'Revoke a certificate');
+        await run(workstation, block.replace('pki ann', `pki ${user}`));
+        const read = () => deployment.get('withdrawal/key', { certificate: user });
+        await until('every server rejects it', async () =>
+          (await read()).every((text) => /Error/.test(text)),
+        );
+      }
+      for (const block of codeBlocks(SECURITY, 'sh', 'Install a revocation list'))
         for (const host of hostsOf(site, block))
           await run(host, block.replace('pki ann', `pki ${user}`));
       await restartWith('node');

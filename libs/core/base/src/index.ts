@@ -190,6 +190,7 @@ export {
 export { counter, gauge, histogram, type MetricSpec } from './metrics/metric-spec.js';
 export type { RollingFile } from './ports/rolling-file.js';
 export {
+  CERTIFICATE_BACKDATE_MS,
   type CertificateNames,
   NO_TLS_FILES,
   type PeerIdentity,

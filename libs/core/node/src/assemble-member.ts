@@ -62,6 +62,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
           isIdle: (): boolean => member.replica.isIdle(),
           fallbackHost: config.peerFallbackHost,
           settings: config,
+          revocations: () => context.revocations.update(opened.machine.revocations),
         };
         return (network = new LinkNetwork({ ...ports, ...own, needsClientAddresses }, side));
       },
@@ -89,6 +90,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
       const nowMs = clock.monotonicMs();
       member.poll();
       upkeep.poll(nowMs);
+      context.revocations.poll(member.replica, nowMs);
       void peerUrlCheck.poll(nowMs);
       gauges.tick(nowMs);
       certificates.tick(nowMs);

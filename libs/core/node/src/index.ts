@@ -36,3 +36,4 @@ export type {
 export { serveWaitingProbes } from './startup/waiting-server.js';
 export { flagGroups } from './config/flag-table.js';
 export { within } from './within.js';
+export { importPublishedRevocations } from './auth/published-revocations.js';

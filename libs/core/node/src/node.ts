@@ -164,6 +164,7 @@ export class ConclaveNode {
       (listener) => readiness.onChange(listener),
     );
     this.#stopReporting();
+    this.#context.revocations.update(replica.machine.revocations);
     const hasHttpUrls = config.listenClientHttpURLs.length > 0;
     await this.#listen(config.listenClientURLs, hasHttpUrls ? 'grpc' : 'all');
     await this.#listen(config.listenClientHttpURLs, 'http');

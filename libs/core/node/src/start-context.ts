@@ -5,6 +5,7 @@ import { SYSTEM_CLOCK } from '@conclave/process';
 import { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
 import type { NodeConfig } from './config/node-config.js';
+import { MemberRevocations } from './auth/member-revocations.js';
 
 /** Each hook is called once, before the objects that it receives are used. */
 export interface FailpointHooks extends MemberTestHooks {
@@ -30,6 +31,7 @@ export interface StartContext {
   readonly hooks: NodeHooks;
   readonly clientTls: Tls | null;
   readonly peerTls: Tls | null;
+  readonly revocations: MemberRevocations;
   readonly addresses: PeerAddresses;
 }
 
@@ -41,5 +43,6 @@ export function startContext(config: NodeConfig, probe: Telemetry, hooks: NodeHo
   const peerTls =
     config.peerTls && new Tls(config.peerTls, { probe, anyServer, srvDomain, label: 'peers' });
   const addresses = new PeerAddresses(SYSTEM_CLOCK);
-  return { config, telemetry: probe, hooks, clientTls, peerTls, addresses };
+  const revocations = new MemberRevocations(config.dataDir, { clientTls, peerTls }, probe);
+  return { config, telemetry: probe, hooks, clientTls, peerTls, revocations, addresses };
 }

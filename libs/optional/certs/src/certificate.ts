@@ -4,6 +4,7 @@
  */
 import { createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
+import { CERTIFICATE_BACKDATE_MS } from '@conclave/base';
 import { ALGORITHM, DAY_MS, type X509, loadX509, signingKey } from './signing.js';
 
 /** A certificate and its private key, in PEM format. */
@@ -27,10 +28,9 @@ export interface CertificateSpec {
   readonly days: number;
   /** In hex. The default is random. */
   readonly serial?: string;
+  /** The default is shortly before the current time. */
+  readonly notBefore?: Date;
 }
-
-/** Allows for clock skew between hosts. */
-const BACKDATE_MS = 5 * 60_000;
 
 /** Creates a self-signed CA that cannot sign intermediate CAs. */
 export async function createCa(
@@ -72,6 +72,7 @@ export async function createCertificate(
   const certificate = await x509.X509CertificateGenerator.create({
     ...serialAndValidity(spec.days),
     ...(spec.serial !== undefined && { serialNumber: spec.serial }),
+    ...(spec.notBefore !== undefined && { notBefore: spec.notBefore }),
     subject,
     issuer: issuer?.subjectName ?? subject,
     publicKey: keys.publicKey,
@@ -101,7 +102,7 @@ function serialAndValidity(
   const nowMs = Math.floor(Date.now() / 1_000) * 1_000;
   return {
     serialNumber: serial.toString('hex'),
-    notBefore: new Date(nowMs - BACKDATE_MS),
+    notBefore: new Date(nowMs - CERTIFICATE_BACKDATE_MS),
     notAfter: new Date(nowMs + days * DAY_MS),
   };
 }

@@ -9,11 +9,13 @@ export { type FileContent, type PairFiles, settlePair } from './pair-switch.js';
 export { readCertificate, writeFiles, writePair, writeFileAtomically } from './pair-files.js';
 export { createPkcs12 } from './pkcs12.js';
 export {
+  PUBLISHED_LISTS_KEY,
   type Revocation,
   createRevocationList,
   lostRevocations,
   mergeRevocationLists,
   readRevocationList,
   signedRevocationLists,
+  signedSerials,
 } from './revocation-list.js';
 export { makeSelfSigned } from './self-signed.js';

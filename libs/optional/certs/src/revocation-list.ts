@@ -7,7 +7,11 @@ import { ALGORITHM, DAY_MS, loadX509, signingKey } from './signing.js';
 
 /** Other tools do not recognize the library's default PEM label. */
 const LABEL = 'X509 CRL';
+const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const LISTS = /-----BEGIN X509 CRL-----[^-]+-----END X509 CRL-----/g;
+
+/** The key through which Compose hosts share their lists until the upgrade from 0.5.0 is finalized. */
+export const PUBLISHED_LISTS_KEY = '_conclave/revoked-certificates';
 
 export interface Revocation {
   /** In hex. */
@@ -75,6 +79,13 @@ export async function signedRevocationLists(text: string, cas: readonly string[]
     if (results.includes(true)) signed += `${pem}\n`;
   }
   return signed;
+}
+
+/** Returns the serial numbers, without leading zeros, in the lists that a CA in `caFile` has signed. */
+export async function signedSerials(text: string, caFile: string): Promise<string[]> {
+  const signed = await signedRevocationLists(text, caFile.match(CERTIFICATES) ?? []);
+  const entries = signed === '' ? [] : await readRevocationList(signed);
+  return entries.map(({ serial }) => BigInt(`0x${serial}`).toString(16));
 }
 
 /** Identifies a CA. The CAs of a rotation can have the same name, and key identifiers are optional. */

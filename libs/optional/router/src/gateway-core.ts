@@ -2,12 +2,13 @@
  * A gateway without sockets: the router and its links. The gateway app adds client endpoints and a
  * WebSocket dialer. The simulator supplies its own.
  */
-import { type Dial, LinkPool } from './members/link-pool.js';
+import { type Dial, LinkPool, type RevocationPort } from './members/link-pool.js';
 import type { RouterOptions, RouterPorts } from './options.js';
 import { Router } from './router.js';
 
 export interface GatewayPorts extends RouterPorts {
   readonly dial: Dial;
+  readonly revoked?: RevocationPort;
   /** Called once, when a linked member first reports a leader. */
   ready(): void;
 }

@@ -12,7 +12,7 @@ import { dispatch } from '../../dispatch.js';
 import { Endpoints } from '../../shared/connection/endpoints.js';
 import { nativeCommand } from '../../shared/subcommand/native-command.js';
 import { CapturedOutput } from '../../testing/cli.js';
-import { applyInitialAccess, checkAuthentication } from '../compose/initial-access.js';
+import { applyInitialAccess, checkInitialAccess } from '../compose/initial-access.js';
 import {
   type Grant,
   type Model,
@@ -469,7 +469,7 @@ describe('--initial, if a role has existed before', () => {
     const problems: string[] = [];
     const service = nativeCommand([], async (context) => {
       problems.push(await applyInitialAccess(context, name, store.url));
-      problems.push(await checkAuthentication(context.endpoints, name));
+      problems.push(await checkInitialAccess(context.endpoints, name));
     });
     const [out, args] = [new CapturedOutput(), ['--endpoints', store.url]];
     for (const authentication of [true, false]) {

@@ -13,7 +13,7 @@
  * because that port grants full access and user certificates come from the same CA.
  */
 import { X509Certificate, createPrivateKey } from 'node:crypto';
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import {
@@ -251,26 +251,58 @@ export interface RevocationSummary {
   readonly count: number;
 }
 
-/** Also deletes each revoked user's certificate and key. `certs renew --users` issues new ones. */
-export async function revokeCertificates(options: RevocationOptions): Promise<RevocationSummary> {
-  const { directory, names, days } = options;
-  const ca = readCa(requireCa(directory, 'the revocation list'));
-  const known = await revocationsIn(directory);
-  const all = new Map(known.map((one) => [one.serial, one]));
+export interface RevocationPlan {
+  /** The entries of the directory's list, and the new ones. */
+  readonly entries: readonly Revocation[];
+  /** The names that are not certificate files. */
+  readonly users: string[];
+}
+
+/** Changes nothing. `isUser` is called for a name that the directory does not know. */
+export async function planRevocation(
+  { directory, names }: RevocationOptions,
+  isUser?: (name: string) => Promise<boolean>,
+): Promise<RevocationPlan> {
+  const all = new Map((await revocationsIn(directory)).map((one) => [one.serial, one]));
   const since = new Date();
   const before = new Set(all.keys());
+  const users: string[] = [];
   for (const name of names) {
     const serials = issuedSerials(directory, name, before);
-    const hasFile = existsSync(filesOf(directory, `user-${name}`).certFile);
-    if (hasFile || serials.length === 0) serials.push(serialOf(directory, name));
+    if (existsSync(filesOf(directory, `user-${name}`).certFile))
+      serials.push(serialOf(directory, name));
+    const isFile = statSync(name, { throwIfNoEntry: false })?.isFile() === true;
+    if (serials.length > 0 || (!isFile && (await isUser?.(name)))) users.push(name);
+    else serials.push(serialOf(directory, name));
     for (const serial of serials) if (!all.has(serial)) all.set(serial, { serial, since });
   }
-  await write(directory, [...all.values()], ca, days);
-  for (const name of names) {
-    const { certFile, keyFile } = filesOf(directory, `user-${name}`);
-    for (const file of [certFile, keyFile, exportFileOf(directory, name)]) removeDurablySync(file);
+  return { entries: [...all.values()], users };
+}
+
+export async function writeRevocations(
+  { directory, days }: RevocationOptions,
+  { entries }: RevocationPlan,
+): Promise<RevocationSummary> {
+  await write(directory, entries, readCa(filesOf(directory, 'ca')), days);
+  return { file: listIn(directory), count: entries.length };
+}
+
+/** The users stay on record, so that the command can be repeated. `certs renew --users` issues new files. */
+export function deleteUserFiles(directory: string, users: readonly string[]): void {
+  for (const user of users) {
+    const { certFile, keyFile } = filesOf(directory, `user-${user}`);
+    recordReplaced(directory, user, certFile);
+    for (const file of [certFile, keyFile, exportFileOf(directory, user)]) removeDurablySync(file);
   }
-  return { file: listIn(directory), count: all.size };
+}
+
+/** Revokes without a cluster. */
+export async function revokeCertificates(options: RevocationOptions): Promise<RevocationSummary> {
+  requireCa(options.directory, 'the revocation list');
+  const plan = await planRevocation(options);
+  const summary = await writeRevocations(options, plan);
+  deleteUserFiles(options.directory, plan.users);
+  return summary;
 }
 
 /** Signs the revocation list again, if there is one. */

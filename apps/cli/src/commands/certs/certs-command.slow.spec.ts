@@ -39,8 +39,6 @@ test.each([
   [['init', 'd', '--hosts', 'https://a:2379'], '--hosts: https://a:2379 is not a valid hostname'],
   [['init', 'd', '--hosts', '300.1.1.1'], '--hosts: 300.1.1.1 is not a valid hostname'],
   [['init', 'd', '--hosts', 'a', '--users', '../x'], '--users: "../x" is not a valid user name'],
-  [['revoke', 'd'], 'certs revoke requires a user name'],
-  [['revoke', 'd', 'ann', '--users', 'bob'], 'certs revoke does not accept --users'],
   [['init', 'd', '--hosts', 'a', '--days', '0'], '--days must be an integer from 1 to 3650, got 0'],
 ])('rejects %j', (args, text) => {
   expect(readCerts(args)).toContain(text);

@@ -1,22 +1,17 @@
-/** `conclavectl certs init|renew|revoke`. Each prints the flags that use the resulting files. */
-import { dirname, resolve } from 'node:path';
-import { formatCount } from '@conclave/base';
+/** `conclavectl certs init|renew`. Each prints the flags that use the resulting files. */
+import { resolve } from 'node:path';
 import type { CommandCall } from '../../shared/command.js';
 import { type Flags, readFlags } from '../../shared/flags/parse-flags.js';
 import { failureText, orUsageError, withFileErrors } from '../../shared/subcommand/errors.js';
 import {
   type CertificateOptions,
   type IssuedCertificates,
-  type RevocationOptions,
-  type RevocationSummary,
   type Server,
   type Setting,
   filesOf,
   initCertificates,
   renewCertificates,
   renewRevocations,
-  revocationSettings,
-  revokeCertificates,
   serverSettings,
   userSettings,
   validateHost,
@@ -36,29 +31,28 @@ async function runCerts({ path, args, out }: CommandCall): Promise<void> {
 }
 
 async function changeDirectory({ subcommand, options }: CertsCommand): Promise<string> {
-  if (subcommand === 'revoke') return revocationText(await revokeCertificates(options));
   const issued = await (subcommand === 'init' ? initCertificates : renewCertificates)(options);
   await renewRevocations(options.directory, options.days);
   return reportOf(issued);
 }
 
-export type CertsCommand =
-  | { readonly subcommand: 'init' | 'renew'; readonly options: CertificateOptions }
-  | { readonly subcommand: 'revoke'; readonly options: RevocationOptions };
+export interface CertsCommand {
+  readonly subcommand: 'init' | 'renew';
+  readonly options: CertificateOptions;
+}
 
 /** Returns an error message if the arguments are invalid. */
 export function readCerts(args: readonly string[]): CertsCommand | string {
   const flags = readFlags(args, CERTS);
   if (typeof flags === 'string') return flags;
   const [subcommand, directory, ...rest] = flags.words;
-  if (subcommand !== 'init' && subcommand !== 'renew' && subcommand !== 'revoke') {
+  if (subcommand !== 'init' && subcommand !== 'renew') {
     return `unknown command: certs ${subcommand ?? ''}`.trimEnd();
   }
   if (directory === undefined || directory === '')
     return `certs ${subcommand} requires a DIR argument`;
   const days = readDays(flags);
   if (typeof days === 'string') return days;
-  if (subcommand === 'revoke') return readRevoke(resolve(directory), rest, days, flags);
   if (rest.length > 0) return `unexpected argument: ${rest[0]}`;
   const listOf = (name: 'hosts' | 'users'): string[] | null => {
     const parts = flags.given(name)?.split(',') ?? null;
@@ -80,45 +74,14 @@ export function readCerts(args: readonly string[]): CertsCommand | string {
   return { subcommand, options: { directory: resolve(directory), hosts, users, days } };
 }
 
-function readRevoke(
-  directory: string,
-  names: readonly string[],
-  days: number,
-  flags: Flags,
-): CertsCommand | string {
-  if (names.length === 0) return 'certs revoke requires a user name or a certificate file';
-  const other = (['hosts', 'users'] as const).find((name) => flags.isSet(name));
-  if (other !== undefined) return `certs revoke does not accept --${other}`;
-  return { subcommand: 'revoke', options: { directory, names, days } };
-}
-
 export function readDays(flags: Flags): number | string {
   const days = flags.text('days');
   if (/^[1-9]\d{0,3}$/.test(days) && Number(days) <= DAYS_MAX) return Number(days);
   return `--days must be an integer from 1 to ${DAYS_MAX}, got ${days}`;
 }
 
-function flagsText(settings: readonly Setting[]): string {
+export function flagsText(settings: readonly Setting[]): string {
   return settings.map((setting) => `--${setting.join('=')}`).join(' ');
-}
-
-function revocationText({ file, count }: RevocationSummary): string {
-  const summary = `${file} lists ${formatCount(count, 'revoked certificate')}`;
-  if (isHostsDirectory(dirname(file))) {
-    return [
-      summary,
-      'Once this file is in pki on one running host, all hosts reject them within a minute. That needs the compose.yml of release 0.5.0 or later.',
-      "If the hosts have the CA's key, run this command on one of them, because another copy may not know the latest certificates.",
-      'A name does not cover what `credentials` issued before release 0.5.0; revoke such a certificate by its file.',
-      'Existing connections stay open. To end their access too, delete the user.',
-    ].join('\n');
-  }
-  return [
-    summary,
-    `conclave-node: ${flagsText(revocationSettings(dirname(file), 'member'))}`,
-    `conclave-gateway: ${flagsText(revocationSettings(dirname(file), 'gateway'))}`,
-    'With these flags, later revocations apply without a restart. Existing connections stay open.',
-  ].join('\n');
 }
 
 function reportOf({ directory, users, validTo }: IssuedCertificates): string {

@@ -1,6 +1,6 @@
 /** The rows of `certs` in the command table. */
 import { type Command, loaderFor, localCommands } from '../../shared/command.js';
-import { CERTS, CERTS_INSTALL, CERTS_ROTATE_CA } from './flags.js';
+import { CERTS, CERTS_INSTALL, CERTS_REVOKE, CERTS_ROTATE_CA } from './flags.js';
 
 const certs: Command['load'] = async () => (await import('./certs-command.js')).certsCommand;
 
@@ -56,12 +56,17 @@ A stage can be repeated, also after an interruption. A stage that is out of orde
     words: ['dir', 'none'],
     load: async () => (await import('./ca-rotation.js')).certsRotateCa,
   },
-  'certs revoke DIR USER...': {
+  'certs revoke DIR [USER...]': {
     summary: 'Revokes the client certificates of users',
-    flags: CERTS.filter(({ name }) => name === 'days'),
-    about: `Adds each user's certificates to DIR/revoked.crl, including those that a renewal has replaced and those from
-"compose credentials". USER can also be the path of a certificate file.`,
+    flags: CERTS_REVOKE,
+    connects: true,
+    about: `Revokes every certificate that each user has been issued so far, and those in
+DIR/revoked.crl. USER can also be the path of a certificate file. The command fails unless the
+cluster commits the revocation, which cannot be undone. It connects if a connection flag is given,
+by default with root's certificate in DIR, or if the environment has a client certificate from the
+CA in DIR. Otherwise, it only adds the certificates that DIR has recorded to DIR/revoked.crl.`,
+    examples: ['certs revoke pki ann --endpoints https://10.0.0.1:2379'],
     words: ['dir', 'file'],
-    load: certs,
+    load: async () => (await import('./certs-revoke.js')).certsRevoke,
   },
 });

@@ -7,6 +7,8 @@ export const CERTS = flagsOf([
   ['days', 'N', '365', 'validity of certificates and revocation lists, in days'],
 ]);
 
+export const CERTS_REVOKE = CERTS.filter(({ name }) => name === 'days');
+
 export const CERTS_ROTATE_CA = [
   ...flagsOf([['stage', 'STAGE', '', 'stage to run: trust, issue or retire']]),
   ...CERTS.filter(({ name }) => name === 'days'),

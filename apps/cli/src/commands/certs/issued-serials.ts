@@ -23,7 +23,7 @@ export function serialOf(certificate: string): string {
   return new X509Certificate(certificate).serialNumber.toLowerCase();
 }
 
-/** Every host derives the same serial number for a user, and the next one once that is revoked. */
+/** The serial number that every host of release 0.5.0 gives to the credentials of a user. */
 export function credentialSerial(user: string, revoked: ReadonlySet<string>): string {
   for (let generation = 0; ; generation++) {
     const digest = createHash('sha256').update(`${generation} ${user}`).digest('hex');

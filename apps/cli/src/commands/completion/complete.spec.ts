@@ -23,7 +23,7 @@ describe('completion', () => {
     ['watch a -- ', ''],
     ['role grant-permission r read a b ', ''],
     ['role revoke-permission r a --from-key ', ''],
-    ['certs --e', ''],
+    ['certs init --e', ''],
     ['migrate --stop', ''],
     ['migrate switch --st', '--stop-writes'],
     ['certs init --days 3 ', 'dir'],

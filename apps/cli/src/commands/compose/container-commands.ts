@@ -1,6 +1,6 @@
 /** The subcommands that run in a service of a Compose file, with the paths of its volumes. */
 import { spawnSync } from 'node:child_process';
-import { chownSync, existsSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
+import { chownSync, existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mountSource } from '@conclave/process';
 import type { Environment } from '../../shared/command.js';
@@ -9,14 +9,13 @@ import { argumentsMax, rowOf } from '../../shared/subcommand/unused-arguments.js
 import { certsRotateCa } from '../certs/ca-rotation.js';
 import { withDirectoryLock } from '../certs/directory-lock.js';
 import { readMemberConfig } from '../recover/member-config.js';
-import { runAccess, runRenewal } from './background-services.js';
 import { checkBackupKey, checkSettings } from './check-settings.js';
 import { writeCredentials } from './credentials.js';
 import { PROJECT_DIRECTORY, SERVER_UID, deployDirectory } from './files.js';
-import { connectToHosts } from './host-endpoints.js';
-import { hostVolumes, setUpHost } from './host-setup.js';
+import { setUpHost } from './host-setup.js';
 import { STATE_DIRECTORY } from './host-state.js';
-import { fetchRevocations, installRevocations } from './revocations.js';
+import { initializeAccess, runAccess } from './initial-access.js';
+import { runRenewal } from './renewal-service.js';
 import { beginStage, renewStackCertificates } from './stack-certs.js';
 import { setUpStack } from './stack-setup.js';
 
@@ -64,7 +63,6 @@ export const composeCheckHost = containerCommand(async ({ environment, out }) =>
     throw new Error(`.env is not valid, and nothing was changed:\n  ${errors.join('\n  ')}`);
   }
   const scratch = mkdtempSync('/tmp/volumes-');
-  mkdirSync(join(scratch, 'access'));
   const summary = await setUpHost(environment, PROJECT_DIRECTORY, scratch);
   const keyWarning = checkBackupKey(environment, PROJECT_DIRECTORY);
   out.print(`${summary}, and its settings are valid`);
@@ -89,24 +87,19 @@ export const composeCheckHost = containerCommand(async ({ environment, out }) =>
 });
 
 export const composeSetupHost = containerCommand(async ({ environment, out, err }) => {
-  const isCurrent = existsSync(STATE_DIRECTORY);
-  if (isCurrent) chownSync(STATE_DIRECTORY, SERVER_UID, SERVER_UID);
+  if (existsSync(STATE_DIRECTORY)) chownSync(STATE_DIRECTORY, SERVER_UID, SERVER_UID);
   else
     err.line(
-      'warning: compose.yml is older than the image, so certificates are neither renewed nor revoked automatically; take the file from the image',
+      'warning: compose.yml is older than the image, so certificates are not renewed automatically; take the file from the image',
     );
-  const isNew = isCurrent && !existsSync('/volumes/member/own.crt');
-  await withDirectoryLock(PKI, async () => {
-    out.print(await setUpHost(environment, PROJECT_DIRECTORY, '/volumes'));
-    if (!isNew) return;
-    // A new host may have an old copy of the directory. If no member responds, `access` fetches the list
-    // later.
-    const endpoints = connectToHosts(environment, '/volumes/access/pki');
-    const received = await fetchRevocations(endpoints, PKI).catch(() => '');
-    endpoints.close();
-    await installRevocations(PKI, hostVolumes('/volumes'), received);
-  });
+  out.print(
+    await withDirectoryLock(PKI, () => setUpHost(environment, PROJECT_DIRECTORY, '/volumes')),
+  );
 });
+
+export const composeInitAccess = containerCommand(async (call) =>
+  (await initializeAccess(call)) ? 0 : 1,
+);
 
 export const composeRunRenewal = containerCommand(runRenewal);
 

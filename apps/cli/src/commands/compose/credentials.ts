@@ -7,7 +7,7 @@ import { readFlags } from '../../shared/flags/parse-flags.js';
 import { UsageError, orUsageError } from '../../shared/subcommand/errors.js';
 import { readUserNames } from '../apply/read-declaration.js';
 import { filesOf, listIn, validateUserName } from '../certs/certificate-directory.js';
-import { credentialSerial, recordSerial, serialOf } from '../certs/issued-serials.js';
+import { recordSerial, serialOf } from '../certs/issued-serials.js';
 import { COMPOSE_CREDENTIALS } from './flags.js';
 import { locationOf, readIfExists, readSecret, writeFor, accessFor } from './files.js';
 import { readCredentialRecords, writeCredentialRecord } from './host-state.js';
@@ -47,7 +47,7 @@ export async function writeCredentials(
   const uid = Number(flags.text('uid'));
   const secret = flags.bool('feed') ? readSecret(natsSecret) : null;
   const revoked = await serialsIn(readIfExists(listIn(pki)));
-  const { certificate, key } = await userPair(pki, user, credentialSerial(user, revoked));
+  const { certificate, key } = await userPair(pki, user);
   if (revoked.has(serialOf(certificate))) {
     throw new Error(
       `the certificate of ${user} is revoked; where the CA's key is, run \`conclavectl certs renew pki --users ${user}\`, and copy pki here`,

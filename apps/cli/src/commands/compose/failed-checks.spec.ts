@@ -23,7 +23,7 @@ beforeEach(() => {
   for (const name of ['pki', 'secrets']) fs.mkdirSync(join(project, name));
   for (const name of ['pki/ca.key', 'secrets/nats-system'])
     fs.writeFileSync(join(project, name), '');
-  for (const service of ['access', 'renewal'] as const) writeStatus(project, service, '');
+  writeStatus(project, '');
   const nats = { request: mockRequest, close: () => undefined };
   jest.spyOn(require('./nats-system.js'), 'connectToNats').mockResolvedValue(nats);
   mockRequest.mockResolvedValue({ json: () => HEALTHY });

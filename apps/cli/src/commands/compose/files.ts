@@ -11,6 +11,8 @@ import type { FileAccess } from '@conclave/storage/files';
 export const SERVER_UID = 1000;
 /** Where the Compose files mount their own directory. */
 export const PROJECT_DIRECTORY = '/project';
+/** The health check of a background service tests for this file. */
+export const READY_FILE = '/tmp/ready';
 
 /** Returns the `deploy` directory of the image or the clone. */
 export function deployDirectory(): string {

@@ -7,14 +7,13 @@ import {
   type ConnectionSettings,
   readConnection,
 } from '../../shared/connection/connection-settings.js';
-import { Endpoints } from '../../shared/connection/endpoints.js';
 import { CONNECTION } from '../../shared/flags/flag-table.js';
 import { readFlags } from '../../shared/flags/parse-flags.js';
 import { orUsageError } from '../../shared/subcommand/errors.js';
-import { filesOf, userSettings } from '../certs/certificate-directory.js';
+import { filesOf } from '../certs/certificate-directory.js';
 import { httpGet } from '../doctor/inspect-member.js';
 
-const LOCAL_MEMBER = 'https://localhost:2378';
+export const LOCAL_MEMBER = 'https://localhost:2378';
 /** These report on or change the member at the endpoint, so another member is no substitute. */
 const MEMBER_COMMANDS = ['endpoint', 'defrag'];
 
@@ -24,19 +23,10 @@ export function listedHosts(environment: Environment): string[] {
     .map((url) => new URL(url).hostname);
 }
 
-function hostConnection(
-  environment: Environment,
-  args: readonly string[],
-): ConnectionSettings | string {
+function hostConnection(environment: Environment): ConnectionSettings | string {
   const urls = [LOCAL_MEMBER, ...listedHosts(environment).map((host) => `https://${host}:2378`)];
-  const flags = orUsageError(readFlags([`--endpoints=${urls.join()}`, ...args], CONNECTION));
+  const flags = orUsageError(readFlags([`--endpoints=${urls.join()}`], CONNECTION));
   return readConnection(flags, environment);
-}
-
-/** Connects with root's certificate in `pki`, to this host's member first. */
-export function connectToHosts(environment: Environment, pki: string): Endpoints {
-  const args = userSettings(pki, 'user-root').map((setting) => `--${setting.join('=')}`);
-  return new Endpoints(orUsageError(hostConnection(environment, args)));
 }
 
 /** A command keeps a single endpoint, because some accept no more, and others print a line for each. */
@@ -46,7 +36,7 @@ export async function withHostDefaults(call: CommandCall): Promise<CommandCall> 
   const isForMember = MEMBER_COMMANDS.includes(path[0] ?? '') && !has('cluster');
   if (environment['CONCLAVECTL_ENDPOINTS'] !== LOCAL_MEMBER || has('endpoints') || isForMember)
     return call;
-  const connection = hostConnection(environment, []);
+  const connection = hostConnection(environment);
   if (typeof connection === 'string') return call;
   const healthy = async (url: string): Promise<string> => {
     if ((await httpGet(`${url}/health`, connection))?.status === 200) return url;

@@ -19,7 +19,6 @@ import { failedCheck } from '../doctor/failed-check.js';
 import { readIfExists } from './files.js';
 import { listedHosts } from './host-endpoints.js';
 import {
-  type BackgroundService,
   STATE_DIRECTORY,
   STATUS_INTERVAL_MS,
   readCredentialRecords,
@@ -29,6 +28,8 @@ import { holdsCaKey } from './issue.js';
 import { connectToNats, natsPeerId, natsPeers, stalledReplicas } from './nats-system.js';
 import { daysLeft } from './renewal.js';
 import { serialsIn } from './revocations.js';
+import { checkInitialAccess } from './initial-access.js';
+import type { Endpoints } from '../../shared/connection/endpoints.js';
 
 const TIMEOUT_MS = 3_000;
 const CONNECT_TIMEOUT_MS = 2_000;
@@ -38,9 +39,7 @@ const CA_WARNING_DAYS = 365;
 const ABANDONED_DAYS = 30;
 const SERVICE_PORTS = { discovery: 8087, nats: 4222 };
 const IMPACTS = {
-  access:
-    'authentication may be disabled, which gives every client full access, and this host may not receive certificate revocations',
-  renewal: "this host's certificates expire, and revocations do not reach its servers",
+  renewal: "this host's certificates expire, and pki/revoked.crl does not reach its servers",
   discovery: 'new hosts depend on the remaining discovery services',
   nats: 'the change feed stops if most NATS servers are down',
 };
@@ -54,7 +53,11 @@ type ListedMember = Pick<Member, 'name' | 'peerURLs'> & { readonly isDown?: bool
 export async function composeFindings(
   environment: Environment,
   members: readonly ListedMember[] | null,
-  { state = STATE_DIRECTORY, commandTimeoutMs = 0 },
+  {
+    state = STATE_DIRECTORY,
+    commandTimeoutMs = 0,
+    endpoints,
+  }: { state?: string; commandTimeoutMs?: number; endpoints?: Endpoints },
 ): Promise<Finding[]> {
   const caFile = environment['CONCLAVECTL_CACERT'];
   if (environment['CONCLAVECTL_DEPLOYMENT'] !== 'compose' || !caFile) return [];
@@ -70,11 +73,11 @@ export async function composeFindings(
   const checks = [
     orFailed('the certificates', checkCertificates(pki)),
     orFailed('the credentials of services', checkCredentials(pki, state)),
-    orFailed('the service renewal', checkService(state, 'renewal')),
+    orFailed('the service renewal', checkRenewal(state)),
   ];
   if (members !== null && hosts.length > 0) {
     checks.push(
-      orFailed('the service access', checkService(state, 'access')),
+      orFailed('access.yml', checkAccess(endpoints, join(pki, '..', 'access.yml'))),
       orFailed('the hosts in .env', compareHosts(hosts, members)),
       orFailed('the NATS cluster', checkNatsPeers(join(pki, '..'), hosts, members, timeoutMs)),
       orFailed('the replicas of the NATS stream', checkReplicas(join(pki, '..'), hosts, timeoutMs)),
@@ -136,12 +139,27 @@ function failing(service: keyof typeof IMPACTS, host: string, problem: string): 
   };
 }
 
-async function checkService(state: string, service: BackgroundService): Promise<Finding[]> {
+async function checkAccess(endpoints: Endpoints | undefined, file: string): Promise<Finding[]> {
+  // A cluster that does not respond has its own finding.
+  const problem = endpoints && (await checkInitialAccess(endpoints, file).catch(() => ''));
+  if (!problem) return [];
+  return [
+    {
+      level: 'warning',
+      code: 'host-service-failing',
+      what: escapeText(problem),
+      why: 'clients do not have the permissions that the file declares',
+      cure: 'check that the file is current, and run: docker compose run --rm conclavectl apply access.yml',
+    },
+  ];
+}
+
+async function checkRenewal(state: string): Promise<Finding[]> {
   if (!existsSync(state)) return [];
-  const status = readStatus(state, service);
+  const status = readStatus(state);
   const isRunning = status !== null && Date.now() - status.atMs < 2 * STATUS_INTERVAL_MS;
   const problem = isRunning ? status.problem : 'it is not running';
-  return problem === '' ? [] : [failing(service, 'this host', problem)];
+  return problem === '' ? [] : [failing('renewal', 'this host', problem)];
 }
 
 /** A host that is down does not refuse connections, and has its own finding. */

@@ -26,12 +26,16 @@ const VOLUMES: Readonly<Record<string, readonly [Server, number]>> = {
 
 type VolumeFile = [uid: number, file: string, text: string | Buffer, mode?: number];
 
-/**
- * Returns the directories that have certificates. The compose.yml of release 0.4.0 has no volume for
- * `access`.
- */
+/** Where `initial-access.ts` runs. The compose.yml of release 0.5.0 has a separate volume for it. */
+function accessDirectory(volumes: string): string {
+  return existsSync(join(volumes, 'access')) ? 'access' : 'member/access';
+}
+
+/** Returns the directories that have certificates. */
 export function hostVolumes(volumes: string): string[] {
-  const all = [...Object.keys(VOLUMES), 'access/pki'].map((name) => join(volumes, name));
+  const all = [...Object.keys(VOLUMES), `${accessDirectory(volumes)}/pki`].map((name) =>
+    join(volumes, name),
+  );
   return all.filter((directory) => existsSync(directory));
 }
 
@@ -52,7 +56,7 @@ export async function setUpHost(
   const pki = join(project, 'pki');
   const secret = (name: string): string => readSecret(join(project, 'secrets', name));
   const [feed, system] = [secret('nats-feed'), secret('nats-system')];
-  const files = existsSync(join(volumes, 'access')) ? await accessFiles(project) : [];
+  const files = await accessFiles(project, accessDirectory(volumes));
   for (const [volume, [server, uid]] of Object.entries(VOLUMES)) {
     const { certificate, key } = await serverPair(pki, server, address);
     files.push(
@@ -86,24 +90,21 @@ export async function setUpHost(
   return `This host runs ${config.name} at ${address}`;
 }
 
-/**
- * The service has its own certificate for root if possible, so that it can publish the revocation of the
- * operator's.
- */
-async function accessFiles(project: string): Promise<VolumeFile[]> {
+/** The copies are readable by uid 1000. Root gets a separate certificate if possible. */
+async function accessFiles(project: string, target: string): Promise<VolumeFile[]> {
   const { certificate, key } = await userPair(join(project, 'pki'), 'root');
   const files: VolumeFile[] = [
-    [SERVER_UID, 'access/pki/user-root.key', key],
-    [SERVER_UID, 'access/pki/user-root.crt', certificate],
+    [SERVER_UID, `${target}/pki/user-root.key`, key],
+    [SERVER_UID, `${target}/pki/user-root.crt`, certificate],
   ];
   const copy = (name: string): Buffer => {
     const file = resolve(project, name);
     const [inProject, bytes] = [relative(project, file), readFileSync(file)];
-    if (!inProject.startsWith('..')) files.push([SERVER_UID, join('access', inProject), bytes]);
+    if (!inProject.startsWith('..')) files.push([SERVER_UID, join(target, inProject), bytes]);
     return bytes;
   };
   copy('pki/ca.crt');
-  // The parser reads the password files. An error in the file must not stop the servers, so `access`
+  // The parser reads the password files. An error in the file must not stop the servers, so `doctor`
   // reports it.
   if (existsSync(join(project, 'access.yml'))) parseDeclaration(copy('access.yml'), copy);
   return files;

@@ -1,14 +1,12 @@
-/** The volume in which a host's background services and `credentials` leave facts for `doctor`. */
+/** The volume in which the services `renewal` and `credentials` leave facts for `doctor`. */
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { SERVER_UID, readIfExists, writeFor } from './files.js';
 
 export const STATE_DIRECTORY = '/state';
-/** A running service writes its status at least this often. */
+/** `renewal` writes its status at least this often. */
 export const STATUS_INTERVAL_MS = 3_600_000;
-
-export type BackgroundService = 'access' | 'renewal';
 
 export interface ServiceStatus {
   readonly atMs: number;
@@ -24,12 +22,12 @@ export interface CredentialRecord {
   readonly isRenewed: boolean;
 }
 
-export function writeStatus(state: string, service: BackgroundService, problem: string): void {
-  write(state, service, { atMs: Date.now(), problem });
+export function writeStatus(state: string, problem: string): void {
+  write(state, 'renewal', { atMs: Date.now(), problem });
 }
 
-export function readStatus(state: string, service: BackgroundService): ServiceStatus | null {
-  return JSON.parse(readIfExists(join(state, `${service}.json`)) || 'null');
+export function readStatus(state: string): ServiceStatus | null {
+  return JSON.parse(readIfExists(join(state, 'renewal.json')) || 'null');
 }
 
 export function writeCredentialRecord(state: string, record: CredentialRecord): void {

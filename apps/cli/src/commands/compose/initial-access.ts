@@ -1,15 +1,23 @@
-/**
- * The work of the service `access` on `access.yml`. Each function returns a problem on one line, for the log
- * and for `doctor`, or '' if there is none.
- */
+/** Applies `access.yml` to a new cluster on three hosts. A problem is one line of text, or '' for none. */
+import { existsSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { decodeUtf8 } from '@conclave/base';
 import { AuthService } from '@conclave/wire';
 import type { CommandCall } from '../../shared/command.js';
 import type { Endpoints } from '../../shared/connection/endpoints.js';
 import { Output } from '../../shared/terminal/output.js';
 import { applyCommand } from '../apply/apply.js';
-import { openClusterProblem } from '../apply/initial-run.js';
+import { needsInitialRun, openClusterProblem } from '../apply/initial-run.js';
 import { readDeclaration } from '../apply/read-declaration.js';
+import { userSettings } from '../certs/certificate-directory.js';
+import { READY_FILE } from './files.js';
+import { LOCAL_MEMBER } from './host-endpoints.js';
+
+const FILE = 'access.yml';
+const MEMBER_HEALTH = 'http://127.0.0.1:2381/health';
+const RETRY_MS = 1_000;
+/** The hosts start together, so their runs can conflict. */
+const ATTEMPTS_MAX = 10;
 
 class MemoryOutput extends Output {
   content = '';
@@ -36,8 +44,52 @@ export async function applyInitialAccess(
   return '';
 }
 
-/** A restore can disable authentication while the service keeps running. */
-export async function checkAuthentication(endpoints: Endpoints, file: string): Promise<string> {
-  if ((await endpoints.request(AuthService.authStatus, {})).enabled) return '';
-  return openClusterProblem(file, readDeclaration(file, { skipsPasswords: true }));
+/** Runs in a directory with the file and `pki`. Returns false if no attempt has succeeded. */
+export async function initializeAccess(
+  call: CommandCall,
+  attemptsMax = ATTEMPTS_MAX,
+): Promise<boolean> {
+  const asRoot = userSettings('pki', 'user-root').map(([flag, file]) => [
+    `CONCLAVECTL_${flag.toUpperCase()}`,
+    file,
+  ]);
+  const environment = { ...call.environment, ...Object.fromEntries(asRoot) };
+  for (let attempt = 0, reported = ''; attempt < attemptsMax; await sleep(RETRY_MS)) {
+    // The member waits for the other hosts, which may start much later.
+    if (!(await isMemberHealthy())) continue;
+    const problem = await applyInitialAccess({ ...call, environment }, FILE, LOCAL_MEMBER);
+    if (problem === '') return true;
+    if (problem !== reported) call.err.print(`error: ${FILE} was not applied: ${problem}`);
+    reported = problem;
+    attempt++;
+  }
+  return false;
+}
+
+function isMemberHealthy(): Promise<boolean> {
+  return fetch(MEMBER_HEALTH, { signal: AbortSignal.timeout(10 * RETRY_MS) })
+    .then((response) => response.text().then(() => response.ok))
+    .catch(() => false);
+}
+
+/** The compose.yml of release 0.5.0 has a service `access`, which must keep running. */
+export async function runAccess(call: CommandCall): Promise<never> {
+  await initializeAccess(call, Infinity);
+  writeFileSync(READY_FILE, '');
+  call.out.print(
+    'this service has no further work; take the compose.yml of this release to remove it',
+  );
+  for (;;) await sleep(2 ** 30);
+}
+
+/** For `doctor`: the first run may have failed, and a restore can disable authentication. */
+export async function checkInitialAccess(endpoints: Endpoints, file: string): Promise<string> {
+  if (!existsSync(file)) return '';
+  const wanted = readDeclaration(file, { skipsPasswords: true });
+  if (!(await endpoints.request(AuthService.authStatus, {})).enabled)
+    return openClusterProblem(file, wanted);
+  if (!(await needsInitialRun(endpoints))) return '';
+  if (Array.isArray(wanted)) return `${file} is invalid: ${wanted.join('; ')}`;
+  const hasUsers = [...(wanted.users?.keys() ?? [])].some((name) => name !== 'root');
+  return hasUsers ? `${file} has not been applied to the new cluster` : '';
 }

@@ -3,14 +3,10 @@ import { X509Certificate, createPrivateKey } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { Random } from '@conclave/base';
-import {
-  createCertificate,
-  createRevocationList,
-  readRevocationList,
-  writePair,
-} from '@conclave/certs';
-import { parseAnchors, verifyIssuers, verifyLeaf } from '@conclave/sockets';
+import { PassThrough } from 'node:stream';
+import { NO_TLS_FILES, Random } from '@conclave/base';
+import { createCertificate, readRevocationList, writePair } from '@conclave/certs';
+import { Tls, parseAnchors, verifyIssuers, verifyLeaf } from '@conclave/sockets';
 import { testSeed } from '@conclave/testkit';
 import {
   createAuthority,
@@ -19,11 +15,9 @@ import {
   revokeCertificates,
   userSpec,
 } from '../certs/certificate-directory.js';
-import { serialOf } from '../certs/issued-serials.js';
-import { inputsOf } from './background-services.js';
+import { inputsOf } from './renewal-service.js';
 import { writeStatus } from './host-state.js';
 import { initDeployment, readInit } from './init.js';
-import { exchangeRevocations } from './revocations.js';
 import { DEPLOY, INIT_FLAGS, TestHost } from './testing/test-host.js';
 
 const DAY_MS = 86_400_000;
@@ -31,17 +25,11 @@ const SEED = testSeed(process.env);
 const SERVICE = 'services/app';
 
 let [directory, original, nowMs] = ['', '', 0];
-/** The value of the cluster's key. */
-let stored: Uint8Array | undefined;
-const cluster = {
-  async request(_method: unknown, { value }: { value?: Uint8Array }) {
-    stored = value ?? stored;
-    return { kvs: stored === undefined ? [] : [{ value: stored }] };
-  },
-} as never;
+/** Enforces the cluster's revocations. */
+let cluster: Tls['revokedPeers'];
 
 beforeEach(async () => {
-  [nowMs, stored] = [Date.now(), undefined];
+  [nowMs, cluster] = [Date.now(), new Tls(NO_TLS_FILES).revokedPeers];
   jest.spyOn(Date, 'now').mockImplementation(() => nowMs);
   directory = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-renewal-'));
   original = path.join(directory, 'original');
@@ -67,11 +55,7 @@ async function createHost(hasKey = true): Promise<TestHost> {
 }
 
 async function settle(hosts: readonly TestHost[]): Promise<void> {
-  for (const host of [...hosts, ...hosts]) {
-    expect(await host.renew()).toEqual([]);
-    await exchangeRevocations(cluster, host.at('volumes/access/pki'), host.at('state'));
-  }
-  for (const host of hosts) await host.renew();
+  for (const host of hosts) expect(await host.renew()).toEqual([]);
 }
 
 /** Applies the checks of a server that has the files in `volume`. */
@@ -79,6 +63,7 @@ async function accepts(host: TestHost, certificate: string, volume = 'gateway'):
   const [leaf] = parseAnchors([certificate]);
   try {
     verifyLeaf(leaf!, 'client', nowMs);
+    cluster.admit(new PassThrough().destroy(), leaf!);
     verifyIssuers(
       leaf!,
       [],
@@ -105,7 +90,7 @@ async function expectUsable(host: TestHost, stems: readonly string[]): Promise<v
 
 const OWN = [
   ...['member', 'gateway', 'discovery', 'nats'].map((name) => `volumes/${name}/own`),
-  ...['volumes/access/pki/user-root', 'project/pki/user-root', 'project/pki/member'],
+  ...['volumes/member/access/pki/user-root', 'project/pki/user-root', 'project/pki/member'],
 ];
 const revoke = (pki: string, name: string) =>
   revokeCertificates({ directory: pki, names: [name], days: 365 });
@@ -121,15 +106,15 @@ test(`in two years of events, granted certificates work and revoked ones do not 
     grant: (host) => host.credentials(SERVICE, 'app').then(() => granted.add(host)),
     async revoke(host) {
       await revoke(host.paths.pki, 'app');
+      cluster.set({ serials: [], users: [{ name: 'app', untilMs: nowMs }] });
+      nowMs += 1_000;
       for (const certificate of used) withdrawn.add(certificate);
       granted.clear();
     },
     wait: () => (nowMs += 250 * DAY_MS),
     replaceHost: async (host) => (hosts[hosts.indexOf(host)] = await createHost()),
-    restoreAndCopyOldDirectory(host) {
-      stored = undefined;
+    copyOldDirectory(host) {
       for (const one of hosts) copyTo(one);
-      for (const one of hosts) fs.rmSync(one.at('state/cluster.crl'), { force: true });
       return host.setUp('10.0.0.1');
     },
   };
@@ -156,6 +141,17 @@ test(`in two years of events, granted certificates work and revoked ones do not 
   }
   expect(withdrawn.size).toBeGreaterThan(0);
 }, 120_000);
+
+test("a host that lacks the list does not undo the cluster's revocation by a renewal", async () => {
+  const host = await createHost();
+  await host.credentials(SERVICE, 'app');
+  cluster.set({ serials: [], users: [{ name: 'app', untilMs: nowMs }] });
+  nowMs += 40 * DAY_MS;
+  await settle([host]);
+  expect(await accepts(host, host.read(SERVICE, 'user.crt'))).toBe(false);
+  await host.credentials(SERVICE, 'app');
+  await expectUsable(host, [`${SERVICE}/user`]);
+});
 
 test('a copy with another list adds its entries, and removes none', async () => {
   const host = await createHost();
@@ -205,7 +201,7 @@ test('doctor reports credentials that are not renewed, a silent service and the 
   const host = await createHost();
   fs.mkdirSync(host.at('elsewhere'));
   expect(await host.credentials('elsewhere', 'app')).toContain('renewed only if');
-  writeStatus(host.at('state'), 'renewal', '');
+  writeStatus(host.at('state'), '');
   expect(await host.findings('host-service-failing')).toEqual([]);
   nowMs += 300 * DAY_MS;
   expect(await host.findings('host-service-failing')).toEqual([
@@ -251,13 +247,8 @@ test.each<[string, (host: TestHost) => unknown]>([
   await expectUsable(host, OWN);
 });
 
-test("a foreign list, a mistyped name, a damaged list and another cluster's pki change nothing", async () => {
+test("a mistyped name, a damaged list and another cluster's pki change nothing", async () => {
   const host = await createHost();
-  const serial = serialOf(host.read('project/pki/user-root.crt'));
-  stored = Buffer.from(
-    await createRevocationList([{ serial, since: new Date() }], await createAuthority(), 1),
-  );
-  await settle([host]);
   await expect(revoke(host.paths.pki, 'ap')).rejects.toThrow('ap has no certificate');
   fs.writeFileSync(host.at('project/pki/revoked.crl'), '-----BEGIN X509 CRL-----\nMII');
   expect(await host.renew()).toEqual([expect.stringContaining('revoked.crl is damaged')]);

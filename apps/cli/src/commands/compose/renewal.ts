@@ -3,8 +3,8 @@
  * 42).
  *
  * Invariant: a round extends access, but never grants it. A renewed certificate has the subject, the
- * hosts and the serial number of the previous one. Only `docker compose up` changes the CAs that the
- * servers trust.
+ * hosts and the serial number of the previous one. A user's also keeps its start of validity, by which the
+ * cluster revokes it (ADR 44). Only `docker compose up` changes the CAs that the servers trust.
  */
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -19,12 +19,12 @@ import {
   writePair,
 } from '@conclave/certs';
 import { failureText } from '../../shared/subcommand/errors.js';
-import { SERVERS, casIn, filesOf, listIn, readCa } from '../certs/certificate-directory.js';
+import { SERVERS, casIn, filesOf, readCa } from '../certs/certificate-directory.js';
 import { serialOf } from '../certs/issued-serials.js';
 import { locationOf, readIfExists } from './files.js';
 import { writeCredentialRecord } from './host-state.js';
 import { DAYS, holdsCaKey, issuedPair } from './issue.js';
-import { installRevocations, receivedListIn, signWithCurrentCa } from './revocations.js';
+import { installRevocations } from './revocations.js';
 
 /** Renewal is early, because many clients read their certificate only when they start. */
 const RENEW_AFTER_DAYS = 30;
@@ -54,10 +54,10 @@ export function serviceDirectories({ credentials }: RenewalPaths): string[] {
 
 /** A failure of one step does not stop the others. */
 export async function renewAll(paths: RenewalPaths): Promise<RenewalResult> {
-  const { pki, volumes, state } = paths;
+  const { pki, volumes } = paths;
   const result: RenewalResult = { renewed: [], problems: [] };
   if (casIn(pki).join() !== casIn(volumes[0] ?? '').join()) {
-    const problem = `${filesOf(pki, 'ca').certFile} is missing or is not the file that the servers use, so nothing is renewed or revoked`;
+    const problem = `${filesOf(pki, 'ca').certFile} is missing or is not the file that the servers use, so nothing is renewed`;
     return { ...result, problems: [problem] };
   }
   const attempt = async (file: string, renew: () => Promise<boolean>): Promise<void> => {
@@ -67,12 +67,10 @@ export async function renewAll(paths: RenewalPaths): Promise<RenewalResult> {
       result.problems.push(`cannot renew ${file}: ${failureText(error)}`);
     }
   };
-  const received = readIfExists(receivedListIn(state));
-  const revoked = await installRevocations(pki, [pki, ...volumes], received).catch((error) => {
+  const revoked = await installRevocations(pki, [pki, ...volumes]).catch((error) => {
     result.problems.push(failureText(error));
     return null;
   });
-  if (revoked !== null) await attempt(listIn(pki), () => signWithCurrentCa(pki));
   const own = [
     ...[...Object.keys(SERVERS), 'user-root'].map((name) => filesOf(pki, name)),
     ...volumes.flatMap(pairsIn),
@@ -145,12 +143,15 @@ async function renew(pki: string, files: PairFiles, current: string): Promise<bo
 
 async function reissue(pki: string, current: string): Promise<CertificatePair | null> {
   const ca = readCa(filesOf(pki, 'ca'));
+  const spec = readCertificate(current);
+  const notBefore = new Date(new X509Certificate(current).validFrom);
+  const isUser = spec.subject.commonName !== '';
   // The clock may have been wrong at the last renewal.
-  const isPostdated = Date.parse(new X509Certificate(current).validFrom) > Date.now();
+  const isPostdated = !isUser && notBefore.getTime() > Date.now();
   const isDue = daysLeft(current) < DAYS - RENEW_AFTER_DAYS || isPostdated;
   if (!isDue && isSignedBy(current, ca.certificate)) return null;
   return createCertificate(
-    { ...readCertificate(current), days: DAYS, serial: serialOf(current) },
+    { ...spec, days: DAYS, serial: serialOf(current), ...(isUser && { notBefore }) },
     ca,
   );
 }

@@ -2,10 +2,11 @@
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { PUBLISHED_LISTS_KEY, signedSerials } from '@conclave/certs';
+import { createAuthority } from '../certs/certificate-directory.js';
 import { credentialSerial, issuedSerials } from '../certs/issued-serials.js';
-import { readCredentialRecords, readStatus, writeCredentialRecord } from './host-state.js';
-import { fetchRevocations, installRevocations, receivedListIn, serialsIn } from './revocations.js';
+import { readCredentialRecords, writeCredentialRecord } from './host-state.js';
+import { installRevocations } from './revocations.js';
 import { TestHost } from './testing/test-host.js';
 
 const SAVED: { savedAtMs: number; files: Record<string, string>; keys: Record<string, string> } =
@@ -42,24 +43,17 @@ test('another host derives the saved serial numbers', () => {
   expect(credentialSerial('app', new Set([REVOKED]))).toBe(GRANTED);
 });
 
-test('the key, host-state and access-secrets each preserve the revocation', async () => {
+test('the key and access-secrets each preserve the revocation', async () => {
   setDay(800);
-  const { pki, state, volumes } = host.paths;
-  const cluster = {
-    request: async (_method: unknown, { key }: { key: Uint8Array }) => ({
-      kvs: [{ value: encodeUtf8(SAVED.keys[decodeUtf8(key)] ?? '') }],
-    }),
-  };
-  const expected = new Set([REVOKED]);
-  expect(await serialsIn(await fetchRevocations(cluster as never, pki))).toEqual(expected);
-  const received = fs.readFileSync(receivedListIn(state), 'utf8');
-  expect(await installRevocations(pki, [], received)).toEqual(expected);
-  expect(await installRevocations(pki, volumes)).toEqual(expected);
+  const { pki, volumes } = host.paths;
+  const published = SAVED.keys[PUBLISHED_LISTS_KEY] ?? '';
+  expect(await signedSerials(published, host.read('project/pki/ca.crt'))).toEqual([REVOKED]);
+  expect(await signedSerials(published, (await createAuthority()).certificate)).toEqual([]);
+  expect(await installRevocations(pki, volumes)).toEqual(new Set([REVOKED]));
 });
 
 test('doctor reads host-state, and a new record replaces the saved one', async () => {
   const { state } = host.paths;
-  expect(readStatus(state, 'access')).toEqual({ atMs: 1798813903803, problem: '' });
   expect((await host.findings('host-service-failing')).join()).toMatch(/renewal.*it is stopped/);
   setDay(300);
   expect(await host.findings('certificate-ends')).toEqual([

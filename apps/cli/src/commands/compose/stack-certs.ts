@@ -15,7 +15,7 @@ import {
   renewCertificates,
   renewRevocations,
 } from '../certs/certificate-directory.js';
-import { type CertsCommand, readCerts } from '../certs/certs-command.js';
+import { readCerts } from '../certs/certs-command.js';
 import { installRevocations } from './revocations.js';
 
 export function stackVolumes(root: string): string[] {
@@ -27,10 +27,7 @@ export async function renewStackCertificates(root: string, env: Environment): Pr
   const authority = join(root, 'authority');
   const isNew = !fs.existsSync(join(authority, 'ca.key'));
   const flags = ['--hosts', env['HOSTS'] ?? '', '--users', env['USERS'] ?? ''];
-  const { options } = orUsageError(readCerts(['renew', authority, ...flags])) as Extract<
-    CertsCommand,
-    { subcommand: 'init' | 'renew' }
-  >;
+  const { options } = orUsageError(readCerts(['renew', authority, ...flags]));
   await (isNew ? initCertificates : renewCertificates)(options);
   await renewRevocations(authority, options.days);
   const copies: FileContent[] = [];

@@ -61,7 +61,8 @@ test('a host at a new address issues its certificates, and no server receives th
       /member|gateway/.test(volume),
     );
     const files = fs
-      .readdirSync(at('volumes', volume))
+      .readdirSync(at('volumes', volume), { recursive: true, encoding: 'utf8' })
+      .filter((name) => fs.statSync(at('volumes', volume, name)).isFile())
       .map((name) => read('volumes', volume, name));
     for (const key of ['ca.key', 'user-root.key'])
       expect(files).not.toContain(read('project', 'pki', key));
@@ -137,21 +138,25 @@ test('a syntax error in access.yml neither prevents a revocation nor hides a mis
   await revoke(at('service/user.crt'));
 });
 
-test("access receives its password files but not the CA's key, and the member receives the backup's key", async () => {
-  fs.writeFileSync(at('project/secrets/ann'), 'password');
-  fs.appendFileSync(
-    at('project/access.yml'),
-    '  ann: { roles: [app], passwordFile: secrets/ann }\n',
-  );
-  await expect(setUp('10.0.0.1', { BACKUP_KEY: 'secrets/ann' })).rejects.toThrow('secrets/ann');
-  await setUp('10.0.0.1', { BACKUP_KEY: 'secrets/backup-key' });
-  expect(
-    fs.readdirSync(at('volumes/access'), { recursive: true, encoding: 'utf8' }).sort().join(' '),
-  ).toBe(
-    'access.yml pki pki/ca.crt pki/revoked.crl pki/user-root.crt pki/user-root.key secrets secrets/ann',
-  );
-  expect(read('volumes/member/backup-key')).toBe(read('project/secrets/backup-key'));
-});
+test.each(['member/access', 'access'])(
+  "%s receives its password files but not the CA's key, and the member receives the backup's key",
+  async (volume) => {
+    fs.mkdirSync(at('volumes', volume), { recursive: true });
+    fs.writeFileSync(at('project/secrets/ann'), 'password');
+    fs.appendFileSync(
+      at('project/access.yml'),
+      '  ann: { roles: [app], passwordFile: secrets/ann }\n',
+    );
+    await expect(setUp('10.0.0.1', { BACKUP_KEY: 'secrets/ann' })).rejects.toThrow('secrets/ann');
+    await setUp('10.0.0.1', { BACKUP_KEY: 'secrets/backup-key' });
+    expect(
+      fs.readdirSync(at('volumes', volume), { recursive: true, encoding: 'utf8' }).sort().join(' '),
+    ).toBe(
+      'access.yml pki pki/ca.crt pki/revoked.crl pki/user-root.crt pki/user-root.key secrets secrets/ann',
+    );
+    expect(read('volumes/member/backup-key')).toBe(read('project/secrets/backup-key'));
+  },
+);
 
 test('doctor compares the listed hosts with the members by address', async () => {
   const members = [1, 2, 3].map((n) => ({

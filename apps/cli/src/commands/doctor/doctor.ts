@@ -103,6 +103,7 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
     findCopies(sources, isListed ? inspected.members : [], directories, backup),
     isListed ? inspectDeployment(context.endpoints, inspected.members) : null,
     composeFindings(context.environment, members, {
+      endpoints: context.endpoints,
       commandTimeoutMs: connection.commandTimeoutMs,
     }),
   ]);

@@ -7,6 +7,7 @@ import {
   AlarmAction,
   AlarmType,
   AuthService as Auth,
+  CertificatesService,
   ChangesService,
   ClusterService as Cluster,
   DowngradeAction,
@@ -426,6 +427,7 @@ const OPERATIONS: Shape[] = [
       await t.call(Insight.backups);
       await t.call(Insight.gateways);
       await t.call(UpgradeService.finalize);
+      await t.call(CertificatesService.revoke, { serials: ['a'] });
       await orRejected(/no upgrade to hold/, t.call(UpgradeService.hold));
       await t.call(Health.list);
       let isServing = false;

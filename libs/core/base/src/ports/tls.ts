@@ -28,6 +28,12 @@ export interface TlsFiles {
   readonly maxVersion: TlsVersion | '';
 }
 
+/**
+ * Conclave's certificates are valid from this long before their issue, to allow for clock skew. Revocation
+ * derives the time of issue from it, so it must never change.
+ */
+export const CERTIFICATE_BACKDATE_MS = 5 * 60_000;
+
 export type TlsVersion = 'TLS1.2' | 'TLS1.3';
 
 export const NO_TLS_FILES: TlsFiles = Object.freeze({

@@ -17,12 +17,13 @@ import type { Tls } from '@conclave/sockets';
 import type { PeerNetwork, PeerNetworkEvents } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
 import { tracedHandler } from '@conclave/telemetry';
-import type { GatewayLink, RaftMessage } from '@conclave/wire';
+import type { GatewayLink, RaftMessage, Revocations } from '@conclave/wire';
 
 export interface PeerNetworkPorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly probe: Probe;
+  readonly revocations: () => Revocations;
   readonly tracer: Tracer | null;
   /** For `https` peer URLs. */
   readonly tls: Tls | null;
@@ -61,7 +62,7 @@ export class LinkNetwork implements PeerNetwork {
     this.#host = new LinkHost(options, {
       ...ports,
       handler: observeCalls(handler),
-      members: () => side.members(),
+      members: () => ({ ...side.members(), revocations: ports.revocations() }),
     });
     this.#server = new LinkServer(options, {
       ...ports,

@@ -69,3 +69,7 @@ export const EtcdError = {
 /** etcd has no such error: it reports success, and ignores the password. */
 export const PASSWORD_NOT_CHANGEABLE =
   'conclave: the user was created without a password; to set one, delete the user, add it again and grant its roles';
+
+/** Conclave's own text, on which `conclavectl` matches. */
+export const UPGRADE_NOT_FINALIZED =
+  'conclave: this feature is disabled until the upgrade is finalized; run conclavectl upgrade finalize';

@@ -135,7 +135,7 @@ export {
   type WatermarkReport,
 } from './raft/message.js';
 export { QUOTA_PREFIX_BYTES_MAX, QuotaError } from './quota-constants.js';
-export { EtcdError, PASSWORD_NOT_CHANGEABLE } from './etcd-errors.js';
+export { EtcdError, UPGRADE_NOT_FINALIZED, PASSWORD_NOT_CHANGEABLE } from './etcd-errors.js';
 export { type LockQueueSource, LockQueues } from './concurrency/lock-queues.js';
 export { QueueEntry, QueueKeys, type RunRemoval } from './concurrency/queue-keys.js';
 export {
@@ -157,3 +157,10 @@ export {
   priorityOf,
   writePriority,
 } from './scheduling-rules.js';
+export {
+  NO_REVOCATIONS,
+  REVOCATIONS_BYTES_MAX,
+  REVOCATIONS_FILE,
+  areValidRevocations,
+  mergeRevocations,
+} from './revocations.js';

@@ -65,6 +65,7 @@ export const RequestField = {
   EPOCH_START: 20009,
   RECOVERY_START: 20010,
   GAP_CROSS: 20011,
+  REVOKE_CERTIFICATES: 20012,
 } as const;
 
 const HEADER_FIELD = 100;

@@ -5,6 +5,7 @@
  */
 import type {
   AuthService,
+  CertificatesService,
   ChangesService,
   ClusterService,
   ElectionService,
@@ -224,6 +225,9 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
     set: [WRITE, 'admin'],
     remove: [WRITE, 'admin'],
     list: [READ, 'admin'],
+  }),
+  'conclave.Certificates': serviceSpec<typeof CertificatesService>({
+    revoke: [WRITE_AGAIN, 'admin'],
   }),
   'conclave.Upgrade': serviceSpec<typeof UpgradeService>({
     finalize: [WRITE_AGAIN, 'admin'],

@@ -7,6 +7,7 @@
  */
 import {
   AuthService,
+  CertificatesService,
   ChangesService,
   ClusterService,
   ElectionService,
@@ -73,6 +74,7 @@ export const METHOD_ROWS: readonly MethodRow[] = [
   ChangesService,
   SessionService,
   TokensService,
+  CertificatesService,
   UpgradeService,
 ].flatMap((service) =>
   Object.entries<MethodDescriptor>(service).map(([key, method]) =>

@@ -22,7 +22,12 @@ import {
 import type { ReadErrorCode } from '@conclave/mvcc';
 import type { CallFailure, ReplicaErrorCode } from '@conclave/replica';
 import type { ApplyErrorCode } from '@conclave/statemachine';
-import { EtcdError, PASSWORD_NOT_CHANGEABLE, QuotaError } from '@conclave/wire';
+import {
+  EtcdError,
+  PASSWORD_NOT_CHANGEABLE,
+  QuotaError,
+  UPGRADE_NOT_FINALIZED,
+} from '@conclave/wire';
 
 export type ApiErrorCode = keyof typeof ERROR_TABLE;
 
@@ -162,6 +167,18 @@ export const ERROR_TABLE = Object.freeze({
     Status.INVALID_ARGUMENT,
     'conclave: a quota needs a prefix of 1 to 256 bytes and a valid priority',
   ),
+  'invalid-revocation': row(
+    Status.INVALID_ARGUMENT,
+    'conclave: a revoked serial number or user name is not valid',
+  ),
+  'clocks-differ': row(
+    Status.FAILED_PRECONDITION,
+    'conclave: the clocks of the client and the member differ by more than a minute',
+  ),
+  'too-many-revocations': row(
+    Status.FAILED_PRECONDITION,
+    'conclave: the revoked certificates would exceed the maximum of 512 KiB',
+  ),
   'too-many-quotas': row(
     Status.FAILED_PRECONDITION,
     'conclave: the cluster already has the maximum of 256 quotas',
@@ -171,10 +188,7 @@ export const ERROR_TABLE = Object.freeze({
     Status.FAILED_PRECONDITION,
     'conclave: this feature is disabled until every member is upgraded; run conclavectl upgrade status',
   ),
-  'upgrade-not-finalized': row(
-    Status.FAILED_PRECONDITION,
-    'conclave: this feature is disabled until the upgrade is finalized; run conclavectl upgrade finalize',
-  ),
+  'upgrade-not-finalized': row(Status.FAILED_PRECONDITION, UPGRADE_NOT_FINALIZED),
   'upgrade-finalized': row(
     Status.FAILED_PRECONDITION,
     'conclave: there is no upgrade to hold; the cluster is finalized, and can run only releases that support its feature number',

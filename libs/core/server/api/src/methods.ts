@@ -2,6 +2,7 @@
 import { type ServerCall, assertDefined } from '@conclave/base';
 import {
   AuthService,
+  CertificatesService,
   ChangesService,
   ClusterService,
   ElectionService,
@@ -12,11 +13,11 @@ import {
   MaintenanceService,
   type MethodRow,
   QuotaService,
+  Recipes,
   SessionService,
   TokensService,
   UpgradeService,
   WatchService,
-  Recipes,
 } from '@conclave/wire';
 import * as auth from './auth/auth.js';
 import * as cluster from './cluster/cluster.js';
@@ -36,6 +37,7 @@ import { SnapshotCall } from './maintenance/snapshot-call.js';
 import type { StreamingCall } from './call/streaming-call.js';
 import { fetchTokens, renewTokens } from './auth/token-service.js';
 import { WatchCall } from './watch/watch.js';
+import { revokeCertificates } from './auth/revoke-certificates.js';
 
 export type StreamingCallClass = new (api: ApiContext, call: ServerCall) => StreamingCall;
 
@@ -87,6 +89,7 @@ export const CORE_METHODS: ReadonlyMap<string, MethodImplementation> = new Map([
   }),
 
   ...implement(QuotaService, { set: quotaSet, remove: quotaRemove, list: quotaList }),
+  ...implement(CertificatesService, { revoke: revokeCertificates }),
   ...implement(UpgradeService, { finalize, hold }),
 
   ...implement(ChangesService, { since: changesSince }),

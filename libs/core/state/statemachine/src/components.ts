@@ -14,6 +14,7 @@ import { Membership } from './membership.js';
 import { LeaseRows } from './persistence/lease-rows.js';
 import { Quotas } from './quotas/quotas.js';
 import { Recovery } from './recovery.js';
+import { RevokedCertificates } from './revoked-certificates.js';
 import { type SessionLimits, Sessions } from './sessions.js';
 import { UpgradeProgress, type UpgradeProgressPorts } from './upgrade-progress.js';
 import type { V2State } from './v2-state.js';
@@ -34,6 +35,7 @@ export class StateComponents {
   readonly leases = new Lessor({ minTtlSeconds: 1, maxTtlSeconds: MAX_TTL_SECONDS });
   readonly leaseRows = new LeaseRows();
   readonly auth = new AuthStore();
+  readonly revoked = new RevokedCertificates();
   readonly tokens: Tokens;
   readonly v2: V2State;
   readonly membership = new Membership();
@@ -90,6 +92,7 @@ export class StateComponents {
     this.timeline.reset();
     this.upgrade.reset();
     this.recovery.reset();
+    this.revoked.reset();
   }
 
   /** Appends the changes since the last call to `ops`. */
@@ -107,6 +110,7 @@ export class StateComponents {
     this.timeline.takeOps(ops);
     this.upgrade.takeOps(ops);
     this.recovery.takeOps(ops);
+    this.revoked.takeOps(ops);
   }
 
   /** Returns the rows that are equal on all members, in a fixed order. */
@@ -125,6 +129,7 @@ export class StateComponents {
         this.archive.rows(),
         this.timeline.rows(),
         this.recovery.rows(),
+        this.revoked.rows(),
       );
   }
 }

@@ -51,6 +51,8 @@ export const Feature = {
   TERM_GAP: 13,
   /** Members rename the files of the Raft log, so that they do not look like disposable logs. */
   RAFT_FILE_NAMES: 14,
+  /** Revoked certificates are part of the state. */
+  REVOCATIONS: 14,
 } as const;
 
 /** The highest feature number that this build supports. */
@@ -72,7 +74,10 @@ export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map([
   ],
   [Feature.WRITE_IDS, 'writes that a client can repeat on another gateway or member'],
   [Feature.TERM_GAP, 'terms that keep rising after a recovery, and standbys that return after one'],
-  [Feature.RAFT_FILE_NAMES, 'WAL file names that log cleanup jobs do not match'],
+  [
+    Feature.RAFT_FILE_NAMES,
+    'WAL file names that log cleanup jobs do not match, and replicated revocation of certificates',
+  ],
 ]);
 
 /** Returns the error message for a build that is too old for the cluster. */

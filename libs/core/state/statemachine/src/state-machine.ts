@@ -40,6 +40,7 @@ import {
   EntryType,
   MemberChange,
   type RequestHeader,
+  type Revocations,
   decodeConfChange,
   encodeConfState,
 } from '@conclave/wire';
@@ -169,6 +170,10 @@ export class StateMachine implements Machine {
 
   get alarms(): readonly Alarm[] {
     return this.#parts.alarms.list;
+  }
+
+  get revocations(): Revocations {
+    return this.#parts.revoked.list;
   }
 
   get archive(): ArchiveTimelineView {

@@ -2,7 +2,7 @@ import type { AuthErrorCode, AuthStore, Tokens } from '@conclave/auth';
 import type { EngineOp, Index, Revision, Term } from '@conclave/base';
 import type { LargeRevision, MvccEvent, MvccStore, WriteOutcome } from '@conclave/mvcc';
 import type { Leases } from '@conclave/lease';
-import type { ConfChange, ConfState, Entry, TxnRequest } from '@conclave/wire';
+import type { ConfChange, ConfState, Entry, Revocations, TxnRequest } from '@conclave/wire';
 import type { ArchiveTimelineView } from './archive-timeline.js';
 import type { TimelineView } from './timeline.js';
 import type { QuotaErrorCode, QuotaView } from './quotas/quotas.js';
@@ -14,6 +14,7 @@ export type ApplyErrorCode =
   | AuthErrorCode
   | QuotaErrorCode
   | 'quota-exceeded'
+  | 'too-many-revocations'
   | 'compacted'
   | 'future-revision'
   | 'key-not-found'
@@ -139,6 +140,8 @@ export interface Machine {
   /** etcd's v2 keys, which are separate from the v3 keys. */
   readonly v2: V2State;
   readonly quotas: QuotaView;
+  /** The revoked certificates, as the same object until they change. */
+  readonly revocations: Revocations;
   readonly archive: ArchiveTimelineView;
   readonly timeline: TimelineView;
   /** See `Recovery.stamp`. Null until the feature number allows recoveries to be recorded. */

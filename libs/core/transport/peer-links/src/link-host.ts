@@ -37,8 +37,8 @@ export class LinkHost {
   readonly #links = new Map<MuxServer, number>();
   readonly #gateways = new Map<MuxServer, Omit<GatewayLink, 'connectedMs'> & { sinceMs: number }>();
   readonly #certificates = new WeakMap<MuxServer, NoticeFields>();
-  /** The table that was last sent on each link. */
-  readonly #priorities = new WeakMap<MuxServer, MembersFrame['priorities']>();
+  /** The state that was last reported on each link. Its tables are sent again only if they change. */
+  readonly #reported = new WeakMap<MuxServer, MembersFrame>();
   readonly #toGateways: ProbeSeries;
   /** Null while there are no links. */
   #beat: Beat | null = null;
@@ -135,10 +135,15 @@ export class LinkHost {
   }
 
   #report(link: MuxServer, version: number, latest: MembersFrame): void {
-    const isNew =
-      version >= LinkVersion.PRIORITIES && this.#priorities.get(link) !== latest.priorities;
-    if (isNew) this.#priorities.set(link, latest.priorities);
-    const frame = isNew ? latest : { ...latest, priorities: undefined };
+    const previous = this.#reported.get(link);
+    this.#reported.set(link, latest);
+    const ifNew = <K extends keyof MembersFrame>(field: K, since: number) =>
+      version >= since && previous?.[field] !== latest[field] ? latest[field] : undefined;
+    const frame = {
+      ...latest,
+      priorities: ifNew('priorities', LinkVersion.PRIORITIES),
+      revocations: ifNew('revocations', LinkVersion.REVOCATIONS),
+    };
     link.pushMembers(forVersion(this.#isDraining ? { ...frame, leaderId: 0n } : frame, version));
   }
 

@@ -37,6 +37,8 @@ export const LinkVersion = {
   CHECKSUMS: 10,
   /** `members` frames may carry the priorities of key prefixes. */
   PRIORITIES: 10,
+  /** `members` frames may carry the revoked certificates. */
+  REVOCATIONS: 10,
 } as const;
 
 export const LINK_VERSION_MAX = LinkVersion.CHECKSUMS;

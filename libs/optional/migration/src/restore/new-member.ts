@@ -35,6 +35,7 @@ import {
   syncDirectorySync,
 } from '@conclave/storage';
 import { V2Keys } from '@conclave/v2-service';
+import { REVOCATIONS_FILE } from '@conclave/wire';
 import type { ProgressReporter } from '../progress-reporter.js';
 import { OwnerChange, missingDirectories } from './directory-owner.js';
 import { whenWritten, writeRows } from './state-rows.js';
@@ -157,7 +158,7 @@ function requireEmptyDirectory(dataDir: string): void {
   if (!fs.existsSync(dataDir)) return;
   const all = fs.readdirSync(dataDir);
   const ours = all.includes(RESTORING) ? [RESTORING, 'member'] : [];
-  const names = all.filter((name) => !ours.includes(name) && name !== 'lost+found');
+  const names = all.filter((name) => ![...ours, REVOCATIONS_FILE, 'lost+found'].includes(name));
   if (names.length > 0) {
     throw new Error(
       `data-dir "${dataDir}" is not empty; specify a new directory, or move ${names[0]} out of it`,

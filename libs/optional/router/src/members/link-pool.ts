@@ -13,7 +13,7 @@
  * to other clusters are held without being used (see `cluster-choice.ts`).
  */
 import { type Channel, type Clock, type Probe, assert, hexId } from '@conclave/base';
-import type { HelloResponse, MembersFrame, RefusalCode } from '@conclave/wire';
+import type { HelloResponse, MembersFrame, RefusalCode, Revocations } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import type { Router } from '../router.js';
 import {
@@ -60,10 +60,18 @@ export interface LinkOwner {
   closed(reason: string): void;
 }
 
+/** Enforces the revoked certificates on a gateway's connections. */
+export interface RevocationPort {
+  add(revocations: Revocations): void;
+  /** Closes the revoked connections. Returns true once they are closed and their calls are canceled. */
+  disconnect(): boolean;
+}
+
 export interface LinkPoolPorts {
   readonly clock: Clock;
   readonly probe: Probe;
   readonly dial: Dial;
+  readonly revoked?: RevocationPort;
 }
 
 /** A URL that may lead to a member. */
@@ -240,6 +248,7 @@ export class LinkPool {
           ...frame,
           members,
           priorities: frame.priorities ?? held.report?.priorities,
+          revocations: frame.revocations ?? held.report?.revocations,
         };
         this.#choose();
         return held.owner !== null || clock.monotonicMs() - sinceMs < START_MS;
@@ -378,7 +387,7 @@ export class LinkPool {
   }
 
   #link(endpoint: PeerEndpoint, memberId: bigint, incarnation: bigint): LinkOwner {
-    const { probe } = this.#ports;
+    const { probe, revoked } = this.#ports;
     const { url } = endpoint;
     const id = hexId(memberId);
     const linkId = this.#nextLinkId++;
@@ -386,12 +395,14 @@ export class LinkPool {
     let wasServed = true;
     let wasExcluded = false;
     let isParked = false;
+    let isCleared = false;
     let priorities: MembersFrame['priorities'];
     return {
       up: (channel) => this.#router.linkUp({ linkId, memberId, channel }),
       members: (frame) => {
         if (isParked) return true;
         priorities = frame.priorities ?? priorities;
+        if (frame.revocations !== undefined) revoked?.add(frame.revocations);
         const isServed = this.#isServed(linkId, endpoint, frame, incarnation);
         if (wasServed && !isServed) {
           probe.log('error', 'ignoring a member on another timeline', {
@@ -423,7 +434,10 @@ export class LinkPool {
           probe.log('warn', text, { 'member-id': id, url });
         }
         wasExcluded = isExcluded && frame.leaderId === 0n;
-        this.#router.memberReport(linkId, { ...frame, members, priorities, isExcluded });
+        // A revoked client may have connected before this report, and its calls are waiting for a member.
+        isCleared ||= revoked?.disconnect() ?? true;
+        const report = { ...frame, members, priorities, isExcluded: isExcluded || !isCleared };
+        this.#router.memberReport(linkId, report);
         return true;
       },
       closed: (error) => {

@@ -33,8 +33,7 @@ export class TestHost {
 
   /** Uses the variables of the real Compose file. */
   setUp(address: string, more: Record<string, string> = {}): Promise<string> {
-    for (const name of ['volumes/access', 'state'])
-      fs.mkdirSync(this.at(name), { recursive: true });
+    fs.mkdirSync(this.at('state'), { recursive: true });
     const { services } = parse(this.read('project/compose.yml'), { merge: true });
     const fixed = Object.entries(services.setup.environment).filter(
       ([, value]) => !/\$/.test(`${value}`),

@@ -150,6 +150,12 @@ export {
   InternalRaftRequest,
 } from './raft-internal.js';
 export {
+  RevokedUser,
+  Revocations,
+  RevokeCertificatesRequest,
+  RevokeCertificatesResponse,
+} from './revocation.js';
+export {
   SortOrder,
   SortTarget,
   CompareResult,

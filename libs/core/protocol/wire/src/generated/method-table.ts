@@ -4,6 +4,7 @@ import {
 } from '../protobuf/codec.js';
 import {
   AuthService,
+  CertificatesService,
   ChangesService,
   ClusterService,
   ElectionService,
@@ -34,6 +35,7 @@ export const METHODS: readonly MethodDescriptor[] = [
   ...(Object.values(InsightService) as unknown as MethodDescriptor[]),
   ...(Object.values(LockService) as unknown as MethodDescriptor[]),
   ...(Object.values(QuotaService) as unknown as MethodDescriptor[]),
+  ...(Object.values(CertificatesService) as unknown as MethodDescriptor[]),
   ...(Object.values(KvService) as unknown as MethodDescriptor[]),
   ...(Object.values(WatchService) as unknown as MethodDescriptor[]),
   ...(Object.values(LeaseService) as unknown as MethodDescriptor[]),

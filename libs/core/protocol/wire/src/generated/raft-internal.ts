@@ -124,6 +124,9 @@ import {
   QuotaRemoveRequest,
   QuotaSetRequest,
 } from './quota.js';
+import {
+  Revocations,
+} from './revocation.js';
 
 /** `etcdserverpb.RequestHeader` */
 export interface RequestHeader {
@@ -386,6 +389,7 @@ export interface InternalRaftRequest {
   epochStart: Uint8Array;
   recoveryStart: RecoveryStart | null;
   gapCross: GapCross | null;
+  revokeCertificates: Revocations | null;
 }
 
 const InternalRaftRequestFields: FieldNames = new Map([
@@ -434,6 +438,7 @@ const InternalRaftRequestFields: FieldNames = new Map([
   [20009, 'EpochStart'],
   [20010, 'RecoveryStart'],
   [20011, 'GapCross'],
+  [20012, 'RevokeCertificates'],
 ]);
 
 export function newInternalRaftRequest(): InternalRaftRequest {
@@ -483,6 +488,7 @@ export function newInternalRaftRequest(): InternalRaftRequest {
     epochStart: EMPTY_BYTES,
     recoveryStart: null,
     gapCross: null,
+    revokeCertificates: null,
   };
 }
 
@@ -709,6 +715,11 @@ export function sizeInternalRaftRequest(m: InternalRaftRequest, sizes: Sizes): n
   }
   if (m.gapCross !== null) {
     const size = GapCross.sizeOf(m.gapCross);
+    sizes.add(size);
+    n += 3 + sizeUint32(size) + size;
+  }
+  if (m.revokeCertificates !== null) {
+    const size = Revocations.sizeOf(m.revokeCertificates);
     sizes.add(size);
     n += 3 + sizeUint32(size) + size;
   }
@@ -985,6 +996,13 @@ export function writeInternalRaftRequest(m: InternalRaftRequest, out: Uint8Array
     out[at++] = 9;
     at = writeUint32(sizes.next(), out, at);
     at = GapCross.write(m.gapCross, out, at);
+  }
+  if (m.revokeCertificates !== null) {
+    out[at++] = 226;
+    out[at++] = 226;
+    out[at++] = 9;
+    at = writeUint32(sizes.next(), out, at);
+    at = Revocations.write(m.revokeCertificates, out, at);
   }
   return at;
 }
@@ -1299,6 +1317,13 @@ export function mergeInternalRaftRequest(r: Reader, m: InternalRaftRequest): voi
         const v = (m.gapCross ??= GapCross.create());
         const outer = r.enter();
         GapCross.merge(r, v);
+        r.leave(outer);
+        break;
+      }
+      case 160098: {
+        const v = (m.revokeCertificates ??= Revocations.create());
+        const outer = r.enter();
+        Revocations.merge(r, v);
         r.leave(outer);
         break;
       }

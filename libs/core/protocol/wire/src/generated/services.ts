@@ -169,6 +169,10 @@ import {
   QuotaSetResponse,
 } from './quota.js';
 import {
+  RevokeCertificatesRequest,
+  RevokeCertificatesResponse,
+} from './revocation.js';
+import {
   FinalizeUpgradeRequest,
   FinalizeUpgradeResponse,
   HoldUpgradeRequest,
@@ -254,6 +258,11 @@ export const QuotaService = {
   set: /* @__PURE__ */ describeMethod('/conclave.Quota/Set', QuotaSetRequest, QuotaSetResponse, 'none'),
   remove: /* @__PURE__ */ describeMethod('/conclave.Quota/Remove', QuotaRemoveRequest, QuotaRemoveResponse, 'none'),
   list: /* @__PURE__ */ describeMethod('/conclave.Quota/List', QuotaListRequest, QuotaListResponse, 'none'),
+} as const;
+
+/** Methods of `conclave.Certificates`. */
+export const CertificatesService = {
+  revoke: /* @__PURE__ */ describeMethod('/conclave.Certificates/Revoke', RevokeCertificatesRequest, RevokeCertificatesResponse, 'none'),
 } as const;
 
 /** Methods of `etcdserverpb.KV`. */

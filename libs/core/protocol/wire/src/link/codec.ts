@@ -217,10 +217,8 @@ function readFrame(r: ByteReader): LinkFrame {
       const message = r.view(LINK_UNARY_BYTES_MAX);
       return { type: 'unary', callId, headersIndex, timeoutMs, writeSequence, message };
     }
-    case FrameType.RESPONSE: {
-      const callId = readCallId(r);
-      return { type: 'answer', callId, message: r.view(LINK_UNARY_BYTES_MAX) };
-    }
+    case FrameType.RESPONSE:
+      return { type: 'answer', callId: readCallId(r), message: r.view(LINK_UNARY_BYTES_MAX) };
     case FrameType.HEADERS: {
       const headersIndex = r.u8Below(HEADER_TABLE_ENTRIES_MAX, 'head');
       const method = r.string(METHOD_BYTES_MAX);
@@ -262,6 +260,7 @@ function readFrame(r: ByteReader): LinkFrame {
     case FrameType.RECOVERY_STAMP:
     case FrameType.AUTH_STATE:
     case FrameType.PRIORITIES:
+    case FrameType.REVOCATIONS:
       return readMembers(r, type);
     case FrameType.SNAPSHOT_BEGIN:
       return readSnapshotBegin(r);

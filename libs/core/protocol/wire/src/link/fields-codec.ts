@@ -46,6 +46,8 @@ export const FrameType = {
   AUTH_STATE: 30,
   /** A prefix of a `members` frame, before `AUTH_STATE`. */
   PRIORITIES: 31,
+  /** A prefix of a `members` frame, before `PRIORITIES`. */
+  REVOCATIONS: 32,
 } as const;
 
 /** Truncates `text` to a length that the decoder accepts. */

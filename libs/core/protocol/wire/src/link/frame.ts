@@ -2,6 +2,7 @@ import type { PriorityTable } from '../scheduling-rules.js';
 import type { Index, Metadata, StatusCode, Term, WriteSequence } from '@conclave/base';
 import type { TimelineStamp, TimelineSummary } from '../raft/timeline.js';
 import type { SnapshotMeta } from '../raft/message.js';
+import type { Revocations } from '../generated/index.js';
 
 /**
  * The types of link frames: handshakes, calls and snapshot streams. `codec.ts` encodes them.
@@ -257,6 +258,8 @@ export interface MembersFrame {
   readonly isAuthEnabled?: boolean | undefined;
   /** Absent if unchanged since the link's last report. It requires link protocol version 10. */
   readonly priorities?: PriorityTable | undefined;
+  /** All revoked certificates. Present only if they have changed since the last frame. */
+  readonly revocations?: Revocations | undefined;
   /**
    * The sender's commit delay (in earlier releases, only that of its disk), in whole milliseconds.
    * Absent means 0. Other values require link protocol version 3.

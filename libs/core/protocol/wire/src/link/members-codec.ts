@@ -7,14 +7,22 @@ import { QUOTA_PREFIX_BYTES_MAX } from '../quota-constants.js';
 import { PRIORITY_LEVELS } from '../scheduling-rules.js';
 import { FrameType, NAME_BYTES_MAX, putUrls, readUrls, truncate } from './fields-codec.js';
 import type { LinkMember, MembersFrame } from './frame.js';
+import { Revocations } from '../generated/index.js';
+import { REVOCATIONS_BYTES_MAX } from '../revocations.js';
 
 const MEMBERS_MAX = 1_024;
 const PRIORITIES_MAX = 1_024;
 const URLS_MAX = 64;
+/** A member adds the revocations that it has saved to those of the cluster. */
+const REVOKED_BYTES_MAX = 8 * REVOCATIONS_BYTES_MAX;
 
 export function putMembers(frame: MembersFrame, w: ByteWriter): void {
   assertLe(frame.members.length, MEMBERS_MAX, 'members in a frame');
   const { commitDelayMs = 0, timeline, recoveryStamp, isAuthEnabled, priorities } = frame;
+  if (frame.revocations !== undefined) {
+    w.u8(FrameType.REVOCATIONS);
+    w.bytes(Revocations.encode(frame.revocations));
+  }
   if (priorities !== undefined) {
     w.u8(FrameType.PRIORITIES);
     w.number(priorities.length);
@@ -57,6 +65,12 @@ export function putMembers(frame: MembersFrame, w: ByteWriter): void {
 
 /** `type` is the frame's first byte. */
 export function readMembers(r: ByteReader, type: number): MembersFrame {
+  if (type !== FrameType.REVOCATIONS) return readWithPriorities(r, type);
+  const revocations = Revocations.decode(r.view(REVOKED_BYTES_MAX));
+  return { ...readWithPriorities(r, r.u8()), revocations };
+}
+
+function readWithPriorities(r: ByteReader, type: number): MembersFrame {
   if (type !== FrameType.PRIORITIES) return readWithAuthState(r, type);
   const priorities = Array.from({ length: r.count(PRIORITIES_MAX, 2) }, () => ({
     prefix: toByteString(r.view(QUOTA_PREFIX_BYTES_MAX)),

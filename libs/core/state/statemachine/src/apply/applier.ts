@@ -103,7 +103,7 @@ export class Applier {
     effects: ApplyEffects,
   ): ApplyResult {
     // Older builds do not check permissions for an unknown entry, so this check comes first.
-    if (this.#isEarlyQuotaChange(command)) return this.#fail('unknown-request');
+    if (this.#precedesFeature(command)) return this.#fail('unknown-request');
     // A staged write has passed these checks in `writeOf`.
     const rejection = this.#parts.store.isStaging ? null : this.#check(command, header);
     if (rejection !== null) return this.#fail(rejection);
@@ -114,11 +114,9 @@ export class Applier {
         return this.#compact(command.request.revision, effects);
       case 'lease-grant':
         return this.#grant(command.request, entry, nowMs);
-      case 'lease-revoke': {
-        const { ID } = command.request;
-        if (!this.#leaseExists(ID)) return this.#fail('lease-not-found');
-        return this.#revoke([ID], effects);
-      }
+      case 'lease-revoke':
+        if (!this.#leaseExists(command.request.ID)) return this.#fail('lease-not-found');
+        return this.#revoke([command.request.ID], effects);
       case 'lease-expire':
         return this.#expire(command.request, entry, effects);
       case 'lease-checkpoint':
@@ -154,6 +152,8 @@ export class Applier {
         return this.#setQuota(command.request);
       case 'quota-remove':
         return this.#from(this.#parts.quotas.remove(command.request.prefix));
+      case 'revoke-certificates':
+        return this.#from(this.#parts.revoked.add(command.request));
       case 'timeline-start':
         return this.#startTimeline(command.request, entry);
       case 'recovery-start':
@@ -383,7 +383,8 @@ export class Applier {
     return this.#ok(ImportResponse.encode(ImportResponse.create(state)));
   }
 
-  #isEarlyQuotaChange({ type }: Command): boolean {
+  #precedesFeature({ type }: Command): boolean {
+    if (type === 'revoke-certificates') return this.#ports.feature() < Feature.REVOCATIONS;
     if (type !== 'quota-set' && type !== 'quota-remove') return false;
     return this.#ports.feature() < Feature.ISOLATION;
   }

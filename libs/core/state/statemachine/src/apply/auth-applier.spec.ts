@@ -31,6 +31,7 @@ test.each([
   'import',
   'quota-set',
   'quota-remove',
+  'revoke-certificates',
   'auth',
   'v2',
 ] as const)('%s requires the root role', (type) => {

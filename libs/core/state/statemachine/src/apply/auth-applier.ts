@@ -46,6 +46,7 @@ export class AuthApplier {
       case 'import':
       case 'quota-set':
       case 'quota-remove':
+      case 'revoke-certificates':
       case 'auth':
       case 'v2':
         return auth.checkAdmin(caller);

@@ -26,6 +26,7 @@ import {
   RecoveryStart,
   RequestField,
   type RequestOp,
+  Revocations,
   SessionClose,
   SessionOpen,
   TimelineStart,
@@ -59,6 +60,7 @@ export type Command =
   | { readonly type: 'timeline-start'; readonly request: TimelineStart }
   | { readonly type: 'recovery-start'; readonly request: RecoveryStart }
   | { readonly type: 'gap-cross' }
+  | { readonly type: 'revoke-certificates'; readonly request: Revocations }
   | AuthCommand
   | { readonly type: 'v2'; readonly request: V2Request }
   | { readonly type: 'authenticate'; readonly request: InternalAuthenticateRequest }
@@ -88,6 +90,7 @@ const OPERATIONS: ReadonlyMap<number, string> = new Map([
   [RequestField.EPOCH_START, 'EpochStart'],
   [RequestField.RECOVERY_START, 'RecoveryStart'],
   [RequestField.GAP_CROSS, 'GapCross'],
+  [RequestField.REVOKE_CERTIFICATES, 'RevokeCertificates'],
   [RequestField.V2, 'V2'],
   [RequestField.AUTH_ENABLE, 'AuthEnable'],
   [RequestField.AUTH_DISABLE, 'AuthDisable'],
@@ -163,6 +166,8 @@ function decodeOwnCommand(field: number, body: Uint8Array): Command {
       return { type: 'recovery-start', request: RecoveryStart.decode(body) };
     case RequestField.GAP_CROSS:
       return { type: 'gap-cross' };
+    case RequestField.REVOKE_CERTIFICATES:
+      return { type: 'revoke-certificates', request: Revocations.decode(body) };
     case RequestField.V2:
       return { type: 'v2', request: V2Request.decode(body) };
     case RequestField.AUTHENTICATE:

@@ -1,9 +1,10 @@
 /**
  * Determines which rows survive when a backup is restored into a new cluster.
  *
- * Keys, their history, revision gaps, leases, users, roles, quotas and v2 keys are retained. Members, removed
- * IDs, alarms, epochs and sessions belong to the old cluster and are dropped. A write that is retried in an
- * old session is therefore rejected, not applied twice. An import in progress is dropped too, and
+ * Keys, their history, revision gaps, leases, users, roles, revocations, quotas and v2 keys are retained.
+ * Members, removed IDs, alarms, epochs and sessions belong to the old cluster and are dropped. A write that
+ * is retried in an old session is therefore rejected, not applied twice.
+ * An import in progress is dropped too, and
  * the data copied so far becomes writable. The timeline of a continuous backup is closed.
  */
 import type { EngineOp, EngineRow, Index, Term } from '@conclave/base';

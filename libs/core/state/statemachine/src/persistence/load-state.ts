@@ -58,6 +58,8 @@ function restoreRow(kind: number, row: EngineRow, parts: StateComponents): strin
         return restoreUser(row, parts.auth);
       case RowKind.ROLE:
         return restoreRole(row, parts.auth);
+      case RowKind.REVOCATIONS:
+        return parts.revoked.restore(row);
       case RowKind.IMPORT:
         return parts.importer.restore(row);
       case RowKind.V2_HEAD:

@@ -15,6 +15,7 @@
  *     'A'                          auth enabled (0 or 1) and revision, after the first change
  *     'u' + name                   user: authpb.User
  *     'r' + name                   role: authpb.Role
+ *     'R'                          revoked certificates: conclave.Revocations
  *     'I'                          import in progress: conclave.ImportRow
  *     'V' v2 index and counters: conclave.V2HeadRow, after the first change
  *     'n' + path                   v2 key or directory: conclave.V2NodeRow
@@ -65,6 +66,7 @@ export const RowKind = {
   TIMELINE: 0x42,
   TIMELINE_OPEN: 0x54,
   EPOCH: 0x45,
+  REVOCATIONS: 0x52,
 } as const;
 
 export const MetaKey = {

@@ -28,6 +28,7 @@ import { revokedSerials } from '../x509/revoked-serials.js';
 import { parseAnchors, type Purpose } from '../x509/verify-chain.js';
 import { defaultAnchors, type Trust, verifyPeer } from './verify-peer.js';
 import { type Certificate, parseCertificate } from '../x509/certificate.js';
+import { RevokedPeers } from './revoked-peers.js';
 
 export type TlsErrorCode = 'no-certificate' | 'bad-file';
 export class TlsError extends ConclaveError<TlsErrorCode> {}
@@ -70,6 +71,8 @@ export class Tls {
   readonly files: TlsFiles;
   /** Whether clients must present a certificate. A trusted CA file implies this. */
   readonly requiresClientCertificate: boolean;
+  /** Applies in addition to `files.crlFile`. */
+  readonly revokedPeers = new RevokedPeers();
   readonly #probe: Probe;
   readonly #label: string;
   readonly #anyServer: boolean;
@@ -181,6 +184,7 @@ export class Tls {
       checkHost(certificate, this.#srvDomain);
     }
     checkAllowedNames(certificate, this.files);
+    this.revokedPeers.admit(socket, certificate);
     return certificate;
   }
 

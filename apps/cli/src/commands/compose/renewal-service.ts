@@ -1,38 +1,23 @@
-/**
- * The two services that keep running beside the servers. `renewal` has the CA's key but no network, and
- * `access` has a network but not the key (ADR 42).
- */
+/** The service `renewal`, which has the CA's key and therefore no network (ADR 42). */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandCall } from '../../shared/command.js';
-import { failureText } from '../../shared/subcommand/errors.js';
 import { withDirectoryLock } from '../certs/directory-lock.js';
-import { PROJECT_DIRECTORY, readIfExists } from './files.js';
-import { connectToHosts } from './host-endpoints.js';
+import { PROJECT_DIRECTORY, READY_FILE, readIfExists } from './files.js';
 import { hostVolumes } from './host-setup.js';
-import {
-  type BackgroundService,
-  STATE_DIRECTORY,
-  STATUS_INTERVAL_MS,
-  writeStatus,
-} from './host-state.js';
-import { applyInitialAccess, checkAuthentication } from './initial-access.js';
+import { STATE_DIRECTORY, STATUS_INTERVAL_MS, writeStatus } from './host-state.js';
 import { type RenewalPaths, daysLeft, renewAll, serviceDirectories } from './renewal.js';
-import { exchangeRevocations, receivedListIn } from './revocations.js';
 import { stackVolumes } from './stack-certs.js';
 
 const RENEWAL_POLL_MS = 2_000;
-const ACCESS_POLL_MS = 10_000;
-/** The container's health check tests for this file. */
-const READY_FILE = '/tmp/ready';
 
 export async function runRenewal(call: CommandCall): Promise<never> {
   const layout = fs.existsSync(PROJECT_DIRECTORY)
     ? { pki: join(PROJECT_DIRECTORY, 'pki'), volumes: hostVolumes('/volumes') }
     : { pki: '/certs/authority', volumes: stackVolumes('/certs') };
   const paths = { ...layout, credentials: '/credentials', state: STATE_DIRECTORY };
-  const report = reporter('renewal', call);
+  const report = reporter(call);
   for (let handled = '', previous = inputsOf(paths); ; await sleep(RENEWAL_POLL_MS)) {
     // If the operator has replaced the directory, only a restart mounts the new one.
     if (!fs.existsSync(paths.pki)) {
@@ -56,44 +41,20 @@ export async function runRenewal(call: CommandCall): Promise<never> {
 
 /** Changes with any file that a round reads, and every hour of the wall clock. */
 export function inputsOf(paths: RenewalPaths): string {
-  const { pki, volumes, state } = paths;
+  const { pki, volumes } = paths;
   const files = [
     ...fs.readdirSync(pki).map((name) => join(pki, name)),
     ...volumes,
     ...serviceDirectories(paths),
-    receivedListIn(state),
   ];
   const changes = files.map((file) => fs.statSync(file, { throwIfNoEntry: false })?.ctimeMs);
   return [Math.floor(Date.now() / STATUS_INTERVAL_MS), ...changes].join();
 }
 
-export async function runAccess(call: CommandCall): Promise<never> {
-  const report = reporter('access', call);
-  const pki = join(PROJECT_DIRECTORY, 'pki');
-  let endpoints = connectToHosts(call.environment, pki);
-  for (let isApplied = false; ; await sleep(isApplied ? ACCESS_POLL_MS : RENEWAL_POLL_MS)) {
-    try {
-      await exchangeRevocations(endpoints, pki, STATE_DIRECTORY);
-      if (isApplied) report(await checkAuthentication(endpoints, 'access.yml'));
-      else {
-        const problem = await applyInitialAccess(call, 'access.yml', endpoints.current);
-        isApplied = problem === '';
-        if (isApplied) fs.writeFileSync(READY_FILE, '');
-        report(problem);
-      }
-    } catch (error) {
-      report(`cannot exchange revoked certificates with the cluster: ${failureText(error)}`);
-      // A channel keeps the certificate that it was created with.
-      endpoints.close();
-      endpoints = connectToHosts(call.environment, pki);
-    }
-  }
-}
-
 /** Returns a function that logs a new problem, and keeps the service's status current for `doctor`. */
-function reporter(service: BackgroundService, { err }: CommandCall): (problem: string) => void {
+function reporter({ err }: CommandCall): (problem: string) => void {
   process.once('SIGTERM', () => {
-    writeStatus(STATE_DIRECTORY, service, 'it is stopped');
+    writeStatus(STATE_DIRECTORY, 'it is stopped');
     process.exit(0);
   });
   let last = { hour: 0, problem: '' };
@@ -102,7 +63,7 @@ function reporter(service: BackgroundService, { err }: CommandCall): (problem: s
     if (hour === last.hour && problem === last.problem) return;
     if (problem !== last.problem)
       err.print(problem === '' ? 'the problem is resolved' : `error: ${problem}`);
-    writeStatus(STATE_DIRECTORY, service, problem);
+    writeStatus(STATE_DIRECTORY, problem);
     last = { hour, problem };
   };
 }

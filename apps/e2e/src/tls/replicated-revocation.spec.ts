@@ -1,0 +1,238 @@
+/** `certs revoke` with a cluster, judged by new connections to a member and a gateway without CRL files. */
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { connect } from 'node:tls';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
+import { freePorts } from '../testing/ports.js';
+import {
+  type Bundle,
+  type ClientTls,
+  RELEASE_0_5,
+  type TestProcess,
+  bundleRelease,
+  httpGet,
+  isReady,
+  runApp,
+  startApp,
+  until,
+} from '../testing/process.js';
+
+const [ACCEPTED, REVOKED] = [
+  ['404', '404'],
+  ['revoked', 'revoked'],
+];
+
+let [directory, memberUrl, peerUrl, gatewayUrl] = ['', '', '', ''];
+let running: TestProcess[] = [];
+const at = (...names: string[]): string => join(directory, ...names);
+const pki = (name = ''): string => at('pki', name);
+
+beforeEach(async () => {
+  directory = fs.mkdtempSync(join(tmpdir(), 'conclave-revoked-'));
+  [memberUrl = '', peerUrl = '', gatewayUrl = ''] = (await freePorts(3)).map(
+    (port) => `https://127.0.0.1:${port}`,
+  );
+  await ok('certs', 'init', pki(), '--hosts', 'localhost', '--users', 'root,ann,bob');
+});
+afterEach(async () => {
+  await stopAll();
+  fs.rmSync(directory, { recursive: true });
+});
+
+async function stopAll(): Promise<void> {
+  await Promise.all(running.map((one) => one.stop()));
+  running = [];
+}
+
+function ctl(...args: string[]) {
+  const env = {
+    ETCDCTL_ENDPOINTS: memberUrl,
+    ETCDCTL_CACERT: pki('ca.crt'),
+    ETCDCTL_CERT: pki('user-root.crt'),
+    ETCDCTL_KEY: pki('user-root.key'),
+    ETCDCTL_COMMAND_TIMEOUT: '30s',
+    ETCDCTL_DIAL_TIMEOUT: '30s',
+  };
+  return runApp('cli', args, { env });
+}
+
+async function ok(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await ctl(...args);
+  if (code !== 0) throw new Error(`${args.join(' ')}: ${stderr}`);
+  return stdout;
+}
+
+function start(app: Bundle, name: string, flags: string[], env = {}): TestProcess {
+  const tls = ['', 'peer-'].flatMap((kind) => [
+    `--${kind}cert-file=${pki(`${name}.crt`)}`,
+    `--${kind}key-file=${pki(`${name}.key`)}`,
+    `--${kind}trusted-ca-file=${pki('ca.crt')}`,
+  ]);
+  const server = startApp(app, [...flags, ...tls, '--client-cert-auth'], env);
+  running.push(server);
+  return server;
+}
+
+function startMember(app: Bundle = 'node', env = {}): TestProcess {
+  const flags = memberAddressFlags({ name: 'a', dataDir: at('a'), clientUrl: memberUrl, peerUrl });
+  return start(app, 'member', [...flags, `--initial-cluster=a=${peerUrl}`], env);
+}
+
+function startGateway(app: Bundle = 'gateway'): TestProcess {
+  return start(app, 'gateway', [`--endpoints=${peerUrl}`, `--listen-client-urls=${gatewayUrl}`]);
+}
+
+const ready = (...servers: TestProcess[]) =>
+  until('the servers are ready', () => servers.every(isReady));
+
+function certificateOf(name: string, from = 'pki'): ClientTls {
+  const read = (file: string): Buffer => fs.readFileSync(at(from, file));
+  return { ca: read('ca.crt'), cert: read(`${name}.crt`), key: read(`${name}.key`) };
+}
+
+async function results(tls: ClientTls, urls = [memberUrl, gatewayUrl]): Promise<string[]> {
+  const options = { ...tls, agent: false, timeout: 30_000 };
+  const pages = await Promise.all(urls.map((url) => httpGet(`${url}/api/keys/k`, options)));
+  return pages.map(({ status, body }) =>
+    /serial \w+ revoked/.test(body) ? 'revoked' : `${status}`,
+  );
+}
+
+const rejected = (tls: ClientTls) =>
+  until('both servers reject the certificate', async () =>
+    (await results(tls)).every((one) => one === 'revoked'),
+  );
+
+async function send(url: string, tls: ClientTls, request: string) {
+  const socket = connect({ ...tls, host: '127.0.0.1', port: Number(new URL(url).port) });
+  await once(socket, 'secureConnect');
+  socket
+    .on('error', () => undefined)
+    .resume()
+    .write(request);
+  return socket;
+}
+
+async function restore(file: string): Promise<void> {
+  await stopAll();
+  fs.rmSync(at('a/member'), { recursive: true });
+  const flags = [
+    '--name=a',
+    `--initial-cluster=a=${peerUrl}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
+  ];
+  await ok('snapshot', 'restore', file, `--data-dir=${at('a')}`, ...flags);
+}
+
+test('a full store without authentication revokes what any copy has issued, but no replacement', async () => {
+  await ready(startMember('node', { CONCLAVE_QUOTA_BACKEND_BYTES: '1' }), startGateway());
+  expect((await ctl('put', 'full', 'v')).stderr).toContain('space exceeded');
+  fs.cpSync(pki(), at('copy'), { recursive: true });
+  await ok('certs', 'renew', at('copy'));
+  const [ann, root] = [certificateOf('user-ann', 'copy'), certificateOf('user-root')];
+  expect(await results(ann)).toEqual(ACCEPTED);
+  const watch =
+    'POST /v3/watch HTTP/1.1\r\nHost: localhost\r\nContent-Length: 33\r\n\r\n{"create_request":{"key":"aw=="}}';
+  const watchAs = (tls: ClientTls) =>
+    Promise.all([memberUrl, gatewayUrl].map((url) => send(url, tls, watch)));
+  const [ofBob, ofAnn] = [await watchAs(certificateOf('user-bob')), await watchAs(ann)];
+
+  expect((await ctl('certs', 'revoke', pki(), 'an')).stderr).toContain('an has no certificate');
+  await ok('certs', 'revoke', pki(), 'ann', at('copy/gateway.crt'));
+  await rejected(ann);
+  expect(await results(certificateOf('gateway', 'copy'), [peerUrl])).toEqual(['revoked']);
+  await until('the watches end', () => ofAnn.every(({ closed }) => closed));
+  expect(ofBob.map(({ closed }) => closed)).toEqual([false, false]);
+
+  const args = [
+    'certs',
+    'revoke',
+    pki(),
+    'ann',
+    'root',
+    `--endpoints=${gatewayUrl}`,
+    '--dial-timeout=30s',
+  ];
+  expect(await runApp('cli', args)).toMatchObject({ code: 0, stderr: '' });
+  await ok('certs', 'renew', pki(), '--users', 'root,ann');
+  await rejected(root);
+  for (const user of ['root', 'ann'])
+    expect(await results(certificateOf(`user-${user}`))).toEqual(ACCEPTED);
+});
+
+test('a revocation survives the restore of an older backup, and is part of later ones', async () => {
+  const ann = certificateOf('user-ann');
+  await ready(startMember());
+  await ok('snapshot', 'save', at('before'));
+  await ok('certs', 'revoke', pki(), 'ann');
+  await until('the member has saved it', () => fs.existsSync(at('a/revocations.json')));
+  await restore(at('before'));
+  await ready(startMember(), startGateway());
+  expect(await results(ann)).toEqual(REVOKED);
+  await until('the state has it again', async () => {
+    await ok('snapshot', 'save', at('after'));
+    return fs.readFileSync(at('after')).includes('\n\x03ann\x10');
+  });
+  await restore(at('after'));
+  fs.writeFileSync(at('a/revocations.json'), 'damaged');
+
+  // This gateway accepts a write before any member has sent it the revocations.
+  const gateway = startGateway();
+  await until(
+    'the gateway listens',
+    async () => (await httpGet(`${gatewayUrl}/livez`, ann)).status > 0,
+  );
+  const early = await send(
+    gatewayUrl,
+    ann,
+    'PUT /api/keys/k HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\nv',
+  );
+  await ready(startMember(), gateway);
+  await until('its connection is closed', () => early.closed);
+  expect(await results(ann)).toEqual(REVOKED);
+  expect(await results(certificateOf('user-bob'))).toEqual(ACCEPTED);
+});
+
+test('the command fails if the cluster is down, and ignores the variables of another cluster', async () => {
+  const down = await ctl(
+    'certs',
+    'revoke',
+    pki(),
+    'ann',
+    '--dial-timeout=1s',
+    '--command-timeout=1s',
+  );
+  expect(down).toMatchObject({ code: 1, stderr: expect.stringContaining('has not confirmed') });
+  await ok('certs', 'init', at('other'), '--hosts', 'localhost', '--users', 'ann');
+  for (let run = 0; run < 2; run++)
+    expect(await ok('certs', 'revoke', at('other'), 'ann')).toContain('Nothing is enforced yet');
+  expect((await ctl('certs', 'revoke', at('other'))).code).toBe(2);
+});
+
+test('with release 0.5.0, the command fails, and the lists that Compose hosts publish apply', async () => {
+  await bundleRelease(RELEASE_0_5);
+  const [ann, bob] = [certificateOf('user-ann'), certificateOf('user-bob')];
+  fs.mkdirSync(at('secrets'));
+  fs.writeFileSync(at('secrets/nats-system'), '');
+  const fails = async (user: string, text: string) =>
+    expect(await ctl('certs', 'revoke', pki(), user)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(text),
+    });
+  await ready(startMember(`node-${RELEASE_0_5}`));
+  await fails('ann', 'run it on every host');
+  await stopAll();
+  const gateway = startGateway();
+  await ready(startMember('node', { CONCLAVECTL_DEPLOYMENT: 'compose' }), gateway);
+  await rejected(ann);
+  expect(await results(bob)).toEqual(ACCEPTED);
+  await fails('bob', 'until the upgrade is finalized');
+  await rejected(bob);
+  await gateway.stop();
+  await ok('upgrade', 'finalize');
+  await ready(startGateway(`gateway-${RELEASE_0_5}`));
+  await fails('bob', 'these gateways run a release before 0.6.0');
+  expect(await results(certificateOf('user-root'))).toEqual(ACCEPTED);
+}, 300_000);
