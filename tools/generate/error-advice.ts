@@ -41,6 +41,8 @@ export const ADVICE: Readonly<Record<string, string>> = {
   'too-many-revocations': 'Delete the user, or rotate the CA.',
   'too-many-quotas': 'Remove a quota, or use one quota for a shorter, shared prefix.',
   'quota-not-found': 'The prefix must match exactly. Check it with `conclavectl quota list`.',
+  'only-copy-damaged':
+    'A new voter could not receive the data, and the cluster would lose its quorum. Run `conclavectl recover restore`.',
   'catching-up':
     'A gateway reaches only members that [are not ready](security.md#members-that-are-catching-up). Retry, and run `conclavectl doctor` if the error persists.',
   'upgrade-incomplete':

@@ -116,6 +116,10 @@ export const ERROR_TABLE = Object.freeze({
   'timeout-leader-failed': row(Status.UNAVAILABLE, EtcdError.TIMEOUT_LEADER_FAILED),
   'timeout-connection-lost': row(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST),
   'applied-index-slow': row(Status.UNAVAILABLE, EtcdError.APPLIED_INDEX_SLOW),
+  'only-copy-damaged': row(
+    Status.FAILED_PRECONDITION,
+    'conclave: the data of the only voter is damaged; restore a backup before you add members',
+  ),
   'unhealthy-cluster': row(Status.UNAVAILABLE, EtcdError.UNHEALTHY_CLUSTER),
   corrupt: row(Status.DATA_LOSS, EtcdError.CORRUPT),
   'not-for-learner': row(Status.FAILED_PRECONDITION, EtcdError.NOT_FOR_LEARNER),

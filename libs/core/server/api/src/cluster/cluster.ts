@@ -5,7 +5,7 @@
  * Everything else is checked when it is applied, identically on every member. Only the client's
  * deadline limits a change.
  */
-import { ONLY_COPY_DAMAGED_ADVICE, Status, parsePeerUrls } from '@conclave/base';
+import { parsePeerUrls } from '@conclave/base';
 import {
   type Codec,
   type Member,
@@ -54,10 +54,7 @@ export function memberAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): v
   const urls = parsePeerUrls(peerURLs);
   if (urls === null) return call.fail('bad-member-urls');
   // The quorum would need the new voter, which could never receive the data.
-  if (!isLearner && api.ports.isOnlyCopyDamaged?.() === true) {
-    const text = `conclave: the data of the only voter is damaged; ${ONLY_COPY_DAMAGED_ADVICE}`;
-    return call.end(Status.FAILED_PRECONDITION, text);
-  }
+  if (!isLearner && api.ports.isOnlyCopyDamaged?.() === true) return call.fail('only-copy-damaged');
   const ID = api.ports.newMemberId(urls);
   const step = (): MembershipChange => addition(ID, urls, isLearner);
   change(
