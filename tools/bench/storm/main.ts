@@ -93,7 +93,8 @@ async function measure(options: StormOptions, file: ResultsFile): Promise<string
             figures['errors.MemoryLimitExceeded'] = 1;
             process.exitCode = 1;
           }
-          const isHarmed = figures['leasesLost']! + figures['elections']! > 0;
+          const isHarmed =
+            figures['leasesLost']! > 0 || figures['elections']! > figures['transfers']!;
           if (program.isConclave && isHarmed && x <= HARMLESS_MULTIPLE_MAX) process.exitCode = 1;
           const { invalid, ...shown } = figures;
           const notes = [
@@ -113,6 +114,12 @@ async function measure(options: StormOptions, file: ResultsFile): Promise<string
 }
 
 const serversOf = ({ harness }: Cluster) => [...harness.members, ...harness.gateways];
+
+/** A leader whose CPU is throttled more than a follower's hands over on purpose (ADR 19). */
+const countTransfers = ({ harness }: Cluster): number =>
+  harness.members.flatMap(
+    ({ process }) => process.output.match(/leadership transfer finished/g) ?? [],
+  ).length;
 
 /** Runs `work` on a new cluster, when every service has its lease. */
 async function withFleet(
@@ -203,6 +210,7 @@ async function* steps(
   if (!capacity) throw new Error('the closed loop served no request; raise --capacity-seconds');
   for (const multiple of multiples) {
     const { leader, term } = await cluster.leadership();
+    const transfers = countTransfers(cluster);
     pids().forEach(resetPeakMemory);
     const recoveryStart = hasRestart ? RESTART_SHARE * stepSeconds : stepSeconds;
     const step = { capacity, multiple, seconds: stepSeconds, recoverySeconds, recoveryStart };
@@ -220,6 +228,7 @@ async function* steps(
       cluster.assertRunning();
       Object.assign(figures, await run('repair'));
       figures['elections'] = (await cluster.leadership()).term - term;
+      figures['transfers'] = Math.max(0, countTransfers(cluster) - transfers);
     } catch (error) {
       yield [multiple, { ...figures, 'errors.ClusterFailed': 1 }];
       throw error;
