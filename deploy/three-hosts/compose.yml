@@ -119,7 +119,7 @@ services:
       - -c
       - |
         : > /tmp/starting
-        ({ cd /secrets/access && conclavectl compose init-access; rm /tmp/starting; } &)
+        ({ cd /secrets/access && conclavectl compose init-access && rm /tmp/starting; } &)
         exec conclave-node
     environment: *member-environment
     volumes:
@@ -264,7 +264,8 @@ services:
       CONCLAVECTL_DEPLOYMENT_UNIT: member
       # If this member is not healthy, conclavectl uses another host of CONCLAVE_DISCOVERY.
       CONCLAVECTL_ENDPOINTS: https://localhost:2378
-    volumes: ['.:/project', 'host-state:/state:ro', *backup, *backup-key]
+    volumes:
+      ['.:/project', 'host-state:/state:ro', 'member-data:/member-data:ro', *backup, *backup-key]
 
   # docker compose run --rm -v app-credentials:/credentials credentials app
   credentials:
@@ -275,7 +276,8 @@ services:
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
     working_dir: /project
     entrypoint: [conclavectl, compose, credentials]
-    volumes: ['.:/project', 'host-state:/state']
+    # The member's revocations determine the next serial number.
+    volumes: ['.:/project', 'host-state:/state', 'member-data:/member-data:ro']
 
   prometheus:
     image: prom/prometheus:v3.8.0

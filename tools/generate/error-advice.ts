@@ -38,6 +38,8 @@ export const ADVICE: Readonly<Record<string, string>> = {
     'Send serial numbers in lowercase hexadecimal without leading zeros, and no empty name.',
   'clocks-differ':
     'A user is revoked by time of issue. Correct the wrong clock, or revoke the certificate by its file.',
+  'revocation-unchecked':
+    'Run `conclavectl doctor`, and check the members, their certificates and their clocks.',
   'too-many-revocations': 'Delete the user, or rotate the CA.',
   'too-many-quotas': 'Remove a quota, or use one quota for a shorter, shared prefix.',
   'quota-not-found': 'The prefix must match exactly. Check it with `conclavectl quota list`.',
@@ -178,6 +180,16 @@ export const EXTENSION_ERRORS: readonly DocumentedError[] = [
     'FAILED_PRECONDITION',
     'conclave: cannot finalize the upgrade: <reasons>. Upgrade, start or remove these members',
     'Every member, including learners, must run the new release and be connected.',
+  ],
+  [
+    'FAILED_PRECONDITION',
+    'conclave: the clocks of <members> differ by <n> s; correct the wrong clock, or revoke the certificate by its file',
+    'A user is revoked by time of issue. Enable time synchronization on every host.',
+  ],
+  [
+    'FAILED_PRECONDITION',
+    'conclave: a member or gateway still uses the certificate with serial <serial> (reported by <member>); install new certificates, and restart the members and gateways one at a time',
+    'Then repeat the revocation. The serial number may also come from `revoked.crl`.',
   ],
 ];
 

@@ -15,9 +15,9 @@ const KEYLESS = "Keep the CA's key off the hosts";
 
 const daysUntil = (time: Date): number => Math.round((time.getTime() - Date.now()) / 86_400_000);
 
-/** Before finalization, the command fails, but publishes the certificates that its host has issued. */
+/** Before finalization, the command publishes the list, and prints a warning. */
 export function earlyRevocation(site: Site): string {
-  return `{ ! ${site.script('Withdraw access')}} 2>&1 | grep 'run it on every host'`;
+  return `{ ${site.script('Withdraw access')}} 2>&1 | grep 'run it on every host'`;
 }
 
 export async function revokeEarly(site: Site): Promise<void> {

@@ -1,4 +1,5 @@
 /** `certs revoke` with a cluster, judged by new connections to a member and a gateway without CRL files. */
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -63,6 +64,8 @@ async function ok(...args: string[]): Promise<string> {
   if (code !== 0) throw new Error(`${args.join(' ')}: ${stderr}`);
   return stdout;
 }
+
+const failure = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) });
 
 function start(app: Bundle, name: string, flags: string[], env = {}): TestProcess {
   const tls = ['', 'peer-'].flatMap((kind) => [
@@ -139,7 +142,9 @@ test('a full store without authentication revokes what any copy has issued, but 
     Promise.all([memberUrl, gatewayUrl].map((url) => send(url, tls, watch)));
   const [ofBob, ofAnn] = [await watchAs(certificateOf('user-bob')), await watchAs(ann)];
 
-  expect((await ctl('certs', 'revoke', pki(), 'an')).stderr).toContain('an has no certificate');
+  expect((await ctl('certs', 'revoke', pki(), 'an')).stderr).toMatch(
+    /an has no certificate.*another host/,
+  );
   await ok('certs', 'revoke', pki(), 'ann', at('copy/gateway.crt'));
   await rejected(ann);
   expect(await results(certificateOf('gateway', 'copy'), [peerUrl])).toEqual(['revoked']);
@@ -195,44 +200,117 @@ test('a revocation survives the restore of an older backup, and is part of later
   expect(await results(certificateOf('user-bob'))).toEqual(ACCEPTED);
 });
 
-test('the command fails if the cluster is down, and ignores the variables of another cluster', async () => {
+test("a server's certificate is revoked only once all members report that it is unused", async () => {
+  const [clientUrl = '', otherPeer = ''] = (await freePorts(2)).map(
+    (port) => `https://127.0.0.1:${port}`,
+  );
+  const cluster = `--initial-cluster=a=${peerUrl},b=${otherPeer}`;
+  const members = [
+    { name: 'a', dataDir: at('a'), clientUrl: memberUrl, peerUrl },
+    { name: 'b', dataDir: at('b'), clientUrl, peerUrl: otherPeer },
+  ];
+  await ready(
+    ...members.map((one) => start('node', 'member', [...memberAddressFlags(one), cluster])),
+    startGateway(),
+  );
+  fs.cpSync(pki(), at('copy'), { recursive: true });
+  await ok('certs', 'renew', at('copy'));
+  for (const file of ['member.crt', 'gateway.crt'])
+    expect(await ctl('certs', 'revoke', at('copy'), pki(file))).toMatchObject(
+      failure('still uses'),
+    );
+  expect(fs.existsSync(at('copy/revoked.crl'))).toBe(false);
+  const revoke = (name: string) => ctl('certs', 'revoke', pki(), name, `--endpoints=${memberUrl}`);
+  expect(await revoke(at('copy/member.crt'))).toMatchObject({ code: 0, stderr: '' });
+  const [unused] = await freePorts(1);
+  await until(
+    'the cluster accepts a learner',
+    async () =>
+      (await ctl('member', 'add', 'c', '--learner', `--peer-urls=https://127.0.0.1:${unused}`))
+        .code === 0,
+  );
+  expect(await revoke(at('copy/gateway.crt'))).toMatchObject(failure('all members'));
+  expect(await revoke('ann')).toMatchObject({ code: 0, stderr: '' });
+  expect(await results(certificateOf('user-bob'))).toEqual(ACCEPTED);
+});
+
+test('only root revokes, and a saved copy revokes neither a server nor the users of another CA', async () => {
+  await ok('certs', 'init', at('other'), '--hosts', 'localhost', '--users', 'root,ann');
+  const serial = new X509Certificate(fs.readFileSync(pki('member.crt'))).serialNumber;
+  const saved = at('a/revocations.json');
+  fs.mkdirSync(at('a'));
+  fs.writeFileSync(
+    saved,
+    JSON.stringify({ format: 1, serials: [BigInt(`0x${serial}`).toString(16)], users: [] }),
+  );
+  await ready(startMember(), startGateway());
+  for (const user of ['root', 'bob']) await ok('user', 'add', user, '--no-password');
+  await ok('auth', 'enable');
+  const ann = certificateOf('user-ann');
+  const asBob = [`--cert=${pki('user-bob.crt')}`, `--key=${pki('user-bob.key')}`];
+  expect(await ctl('certs', 'revoke', pki(), 'ann', ...asBob)).toMatchObject(
+    failure('permission denied'),
+  );
+  await ok('certs', 'revoke', pki(), 'ann');
+  await rejected(ann);
+  await until('the member has saved it', () => fs.readFileSync(saved).includes('ann'));
+  await stopAll();
+  for (const path of [at('a/member'), pki()]) fs.rmSync(path, { recursive: true });
+  fs.renameSync(at('other'), pki());
+  await ready(startMember());
+  expect(await results(certificateOf('user-ann'), [memberUrl])).toEqual(['404']);
+});
+
+test('the command fails if a flag selects a cluster that is down, but not if only variables do', async () => {
+  const env = {
+    ETCDCTL_ENDPOINTS: memberUrl,
+    ETCDCTL_CERT: pki('user-bob.crt'),
+    ETCDCTL_KEY: pki('user-bob.key'),
+  };
+  expect(await runApp('cli', ['certs', 'revoke', pki(), 'ann'], { env })).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('Nothing is enforced yet'),
+  });
   const down = await ctl(
     'certs',
     'revoke',
     pki(),
-    'ann',
+    'root',
     '--dial-timeout=1s',
     '--command-timeout=1s',
   );
-  expect(down).toMatchObject({ code: 1, stderr: expect.stringContaining('has not confirmed') });
+  expect(down).toMatchObject(failure('has not confirmed'));
+  expect(down.stdout).toContain('To regain access');
+  expect(fs.readdirSync(pki()).join()).not.toMatch(/ann|root/);
+  await ok('certs', 'renew', pki(), '--users', 'root');
   await ok('certs', 'init', at('other'), '--hosts', 'localhost', '--users', 'ann');
   for (let run = 0; run < 2; run++)
     expect(await ok('certs', 'revoke', at('other'), 'ann')).toContain('Nothing is enforced yet');
   expect((await ctl('certs', 'revoke', at('other'))).code).toBe(2);
 });
 
-test('with release 0.5.0, the command fails, and the lists that Compose hosts publish apply', async () => {
+test('with release 0.5.0, the command warns, and the lists that Compose hosts publish apply', async () => {
   await bundleRelease(RELEASE_0_5);
   const [ann, bob] = [certificateOf('user-ann'), certificateOf('user-bob')];
   fs.mkdirSync(at('secrets'));
   fs.writeFileSync(at('secrets/nats-system'), '');
-  const fails = async (user: string, text: string) =>
+  const reports = async (user: string, code: number, text: string) =>
     expect(await ctl('certs', 'revoke', pki(), user)).toMatchObject({
-      code: 1,
+      code,
       stderr: expect.stringContaining(text),
     });
   await ready(startMember(`node-${RELEASE_0_5}`));
-  await fails('ann', 'run it on every host');
+  await reports('ann', 0, 'run it on every host');
   await stopAll();
   const gateway = startGateway();
   await ready(startMember('node', { CONCLAVECTL_DEPLOYMENT: 'compose' }), gateway);
   await rejected(ann);
   expect(await results(bob)).toEqual(ACCEPTED);
-  await fails('bob', 'until the upgrade is finalized');
+  await reports('bob', 0, 'until the upgrade is finalized');
   await rejected(bob);
   await gateway.stop();
   await ok('upgrade', 'finalize');
   await ready(startGateway(`gateway-${RELEASE_0_5}`));
-  await fails('bob', 'these gateways run a release before 0.6.0');
+  await reports('bob', 1, 'these gateways run a release before 0.6.0');
   expect(await results(certificateOf('user-root'))).toEqual(ACCEPTED);
 }, 300_000);

@@ -15,8 +15,9 @@ import type { Sha256 } from '@conclave/snapshot';
 import { timelineSummaryOf } from '@conclave/statemachine';
 import { memberId } from '@conclave/storage';
 import { backgroundVerifier } from '@conclave/storage/inspect';
-import { type Http1Handler, PortListener, type Tls } from '@conclave/sockets';
+import { PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES } from '@conclave/telemetry';
+import { surveyMembers, withSurveyRoute } from './auth/member-survey.js';
 import { CertificateGauges } from './monitoring/certificate-gauges.js';
 import { Gauges } from './monitoring/gauges.js';
 import { PeerUrlCheck } from './monitoring/peer-url-check.js';
@@ -129,6 +130,7 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network'> {
       const timeline = timelineSummaryOf(opened.machine);
       void fetchHashes(others, { ...request, timeline, addresses }, probe).then(done);
     },
+    surveyMembers: (ids, done) => void surveyMembers(context, ids).then(done),
     verifyData: backgroundVerifier(opened.home.path),
     sha256,
     newBackupId: () => randomBytes(8).toString('hex'),
@@ -201,7 +203,10 @@ export function memberPeerServer(parts: MemberParts): PeerServer {
     () => versionsJson(view),
     () => replica.leaderId !== 0n,
   );
-  const routes: Http1Handler = (...call) => void (recovery(...call) || etcdRoutes(...call));
+  const routes = withSurveyRoute(
+    parts,
+    (...call) => void (recovery(...call) || etcdRoutes(...call)),
+  );
   const server = new PeerServer(
     parts,
     {

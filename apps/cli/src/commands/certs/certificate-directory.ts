@@ -256,16 +256,19 @@ export interface RevocationPlan {
   readonly entries: readonly Revocation[];
   /** The names that are not certificate files. */
   readonly users: string[];
+  /** One of the files is a certificate that a server could use. */
+  readonly hasServer: boolean;
 }
 
 /** Changes nothing. `isUser` is called for a name that the directory does not know. */
 export async function planRevocation(
   { directory, names }: RevocationOptions,
   isUser?: (name: string) => Promise<boolean>,
+  revokedElsewhere: readonly string[] = [],
 ): Promise<RevocationPlan> {
   const all = new Map((await revocationsIn(directory)).map((one) => [one.serial, one]));
   const since = new Date();
-  const before = new Set(all.keys());
+  const before = new Set([...all.keys(), ...revokedElsewhere]);
   const users: string[] = [];
   for (const name of names) {
     const serials = issuedSerials(directory, name, before);
@@ -276,7 +279,10 @@ export async function planRevocation(
     else serials.push(serialOf(directory, name));
     for (const serial of serials) if (!all.has(serial)) all.set(serial, { serial, since });
   }
-  return { entries: [...all.values()], users };
+  const hasServer = names.some(
+    (name) => !users.includes(name) && certificateIn(name).subjectAltName !== undefined,
+  );
+  return { entries: [...all.values()], users, hasServer };
 }
 
 export async function writeRevocations(
@@ -340,7 +346,7 @@ function serialOf(directory: string, name: string): string {
   const own = filesOf(directory, `user-${name}`).certFile;
   const file = existsSync(own) ? own : name;
   if (!existsSync(file)) {
-    const advice = 'pass the name of an existing user or the path of a certificate file';
+    const advice = `check the name, or pass the path of a certificate file. If another host has issued it, run this command there, or first record the user here with \`conclavectl certs renew ${directory} --users ${name}\``;
     throw new CertificateError(`${name} has no certificate in ${directory}; ${advice}`);
   }
   const certificate = certificateIn(file);

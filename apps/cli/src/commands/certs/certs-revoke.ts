@@ -6,7 +6,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { formatCount } from '@conclave/base';
-import { AuthService } from '@conclave/wire';
+import { AuthService, CERTIFICATE_IN_USE } from '@conclave/wire';
 import type { CommandCall, Environment } from '../../shared/command.js';
 import { readConnection, settingOf } from '../../shared/connection/connection-settings.js';
 import { Endpoints } from '../../shared/connection/endpoints.js';
@@ -20,6 +20,7 @@ import {
 } from '../../shared/subcommand/errors.js';
 import {
   type RevocationOptions,
+  type RevocationPlan,
   type RevocationSummary,
   casIn,
   deleteUserFiles,
@@ -33,27 +34,58 @@ import {
   writeRevocations,
 } from './certificate-directory.js';
 import { flagsText, readDays } from './certs-command.js';
-import { commitRevocation, isUnsupported, oldGateways, publishList } from './cluster-revocation.js';
+import {
+  commitRevocation,
+  isUnsupported,
+  oldGateways,
+  publishList,
+  publishedSerials,
+  requireAllMembers,
+} from './cluster-revocation.js';
 import { withDirectoryLock } from './directory-lock.js';
 import { CERTS_REVOKE } from './flags.js';
-import { isHostsDirectory } from './issued-serials.js';
+import { isHostsDirectory, revokedByMember } from './issued-serials.js';
 
 export const certsRevoke = withFileErrors('certs', revoke, failureText);
 
-async function revoke({ args, environment, out }: CommandCall): Promise<void> {
+interface RevokeCall extends RevocationOptions, Pick<CommandCall, 'out' | 'err'> {
+  /**
+   * Only variables select the cluster, and the operator distributes the list. As in earlier releases, the
+   * command then succeeds once it has written the list.
+   */
+  readonly isListEnough: boolean;
+}
+
+async function revoke({ args, environment, out, err }: CommandCall): Promise<void> {
   const flags = orUsageError(readFlags(args, [...CONNECTION, ...CERTS_REVOKE]));
   const [path, ...names] = flags.words;
   if (!path) throw new UsageError('certs revoke requires a DIR argument');
   const directory = resolve(path);
-  const options = { directory, names, days: orUsageError(readDays(flags)) };
-  const cluster = connect(directory, flags, environment);
+  const isListEnough =
+    !hasConnectionFlag(flags) && !isHostsDirectory(directory) && signsList({ directory, names });
+  const options = { directory, names, days: orUsageError(readDays(flags)), out, err, isListEnough };
+  let cluster: Endpoints | null = null;
+  try {
+    cluster = connect(directory, flags, environment);
+  } catch (error) {
+    if (!isListEnough) throw error;
+    err.print(`Warning: cannot connect to the cluster: ${failureText(error)}`);
+  }
   if (names.length === 0 && (cluster === null || !existsSync(listIn(directory)))) {
     throw new UsageError('certs revoke requires a user name or a certificate file');
   }
   await withDirectoryLock(directory, async () => {
     if (cluster === null) out.line(offlineText(directory, await revokeCertificates(options)));
-    else await revokeInCluster(cluster, options, out).finally(() => cluster.close());
+    else await revokeInCluster(cluster, options).finally(() => cluster.close());
   });
+}
+
+function hasConnectionFlag(flags: Flags): boolean {
+  return CONNECTION.some(({ name }) => flags.isSet(name));
+}
+
+function signsList({ directory, names }: Omit<RevocationOptions, 'days'>): boolean {
+  return names.length > 0 && existsSync(filesOf(directory, 'ca').keyFile);
 }
 
 /**
@@ -63,7 +95,7 @@ async function revoke({ args, environment, out }: CommandCall): Promise<void> {
 function connect(directory: string, flags: Flags, environment: Environment): Endpoints | null {
   const certFile = settingOf(flags, environment, 'cert');
   const isUnrelated = certFile === '' || (existsSync(certFile) && !isIssuedIn(directory, certFile));
-  if (isUnrelated && !CONNECTION.some(({ name }) => flags.isSet(name))) return null;
+  if (isUnrelated && !hasConnectionFlag(flags)) return null;
   const asRoot = certFile === '' ? userSettings(directory, 'user-root') : [];
   const defaults = Object.fromEntries(
     asRoot.map(([flag, file]) => [`ETCDCTL_${flag.toUpperCase()}`, file]),
@@ -76,58 +108,86 @@ function isIssuedIn(directory: string, certFile: string): boolean {
   return casIn(directory).some((ca) => certificate.verify(new X509Certificate(ca).publicKey));
 }
 
-async function revokeInCluster(
-  cluster: Endpoints,
-  options: RevocationOptions,
-  out: CommandCall['out'],
-): Promise<void> {
-  const { directory, names } = options;
+async function revokeInCluster(cluster: Endpoints, call: RevokeCall): Promise<void> {
+  const { directory, names, out, err } = call;
+  const isHost = isHostsDirectory(directory);
   // On a host without the CA's key, only the list keeps `renewal` from installing the next certificate.
-  if (names.length > 0 && isHostsDirectory(directory)) requireCa(directory, 'the revocation list');
-  const signs = names.length > 0 && existsSync(filesOf(directory, 'ca').keyFile);
-  const plan = await planRevocation(options, async (name) =>
-    (await cluster.request(AuthService.userList, {})).users.includes(name),
+  if (names.length > 0 && isHost) requireCa(directory, 'the revocation list');
+  // If the cluster is down, the next request reports it.
+  const published = isHost ? await publishedSerials(cluster, directory).catch(() => []) : [];
+  const plan = await planRevocation(
+    call,
+    async (name) => (await cluster.request(AuthService.userList, {})).users.includes(name),
+    [...published, ...(revokedByMember() ?? [])],
   );
   let outdated: string[];
   try {
+    if (plan.hasServer) await requireAllMembers(cluster);
     // The revocation may include the certificate of this connection, so it is the last request.
     outdated = await oldGateways(cluster);
     await commitRevocation(cluster, plan);
   } catch (error) {
-    if (signs) await writeRevocations(options, plan);
-    const advice = await adviceFor(error, cluster, directory);
-    throw new Error(
-      `the cluster has not confirmed the revocation: ${failureText(error)}\n${advice}`,
-      { cause: error },
-    );
+    return fallBackToList(cluster, call, plan, error);
   }
   out.print(`The cluster has committed the revocation of ${names.join(', ') || listIn(directory)}`);
-  if (signs) {
-    out.print(summaryText(await writeRevocations(options, plan)));
-    deleteUserFiles(directory, plan.users);
-  }
-  if (plan.users.includes('root')) {
-    out.print(`To regain access as root, run: conclavectl certs renew ${directory} --users root`);
-  }
+  if (signsList(call)) out.print(summaryText(await writeRevocations(call, plan)));
+  retireUsers(call, plan);
   if (outdated.length === 0) return;
-  throw new Error(
-    `these gateways run a release before 0.6.0, and enforce only --client-crl-file: ${outdated.join(', ')}; upgrade or stop them`,
-  );
+  const text = `these gateways run a release before 0.6.0, and enforce only --client-crl-file: ${outdated.join(', ')}; upgrade or stop them`;
+  if (!call.isListEnough) throw new Error(text);
+  err.print(`Warning: ${text}`);
 }
 
-/** Also publishes the list, if that is the only way in which the hosts can receive it. */
-async function adviceFor(error: unknown, cluster: Endpoints, directory: string): Promise<string> {
-  const fallback = `Until then, only a server's --client-crl-file can reject the certificates.`;
-  if (!isUnsupported(error)) return `Correct the error, and repeat this command. ${fallback}`;
-  const finalize =
-    'Upgrade the cluster to 0.6.0 or later, finalize the upgrade, and repeat this command.';
-  if (!isHostsDirectory(directory)) return `${finalize} ${fallback}`;
-  return publishList(cluster, directory).then(
-    () =>
-      `${finalize} Alternatively, run it on every host: within a minute, all hosts reject the certificates that this directory has recorded, but not necessarily others.`,
-    (failure: unknown) =>
-      `${finalize} The list has not reached the other hosts either: ${failureText(failure)}`,
-  );
+/** If a user's files remained, the next `certs renew` would issue a valid certificate. */
+function retireUsers(call: RevokeCall, { users }: RevocationPlan): void {
+  const { directory, out } = call;
+  if (signsList(call)) deleteUserFiles(directory, users);
+  if (users.includes('root'))
+    out.print(`To regain access as root, run: conclavectl certs renew ${directory} --users root`);
+}
+
+async function fallBackToList(
+  cluster: Endpoints,
+  call: RevokeCall,
+  plan: RevocationPlan,
+  cause: unknown,
+): Promise<void> {
+  const { directory, out, err, isListEnough } = call;
+  const reason = `the cluster has not confirmed the revocation: ${failureText(cause)}`;
+  const failure = (advice: string): Error => new Error(`${reason}\n${advice}`, { cause });
+  // Servers may load the list, and every later revocation commits it.
+  if (reason.includes(CERTIFICATE_IN_USE)) throw failure('Nothing was changed.');
+  if (plan.hasServer && !isUnsupported(cause) && !isListEnough) {
+    throw failure(
+      "A server's certificate is revoked only while all members respond. Start or remove those that are down, and repeat this command.",
+    );
+  }
+  const summary = signsList(call) ? await writeRevocations(call, plan) : null;
+  const advice = isUnsupported(cause)
+    ? 'Upgrade the cluster to 0.6.0 or later, finalize the upgrade, and repeat this command.'
+    : 'Correct the error, and repeat this command.';
+  try {
+    if (isUnsupported(cause) && isHostsDirectory(directory)) {
+      await publishList(cluster, directory).catch((error: unknown) => {
+        throw failure(
+          `${advice} The list has not reached the other hosts either: ${failureText(error)}`,
+        );
+      });
+      out.print(`Within a minute, all hosts reject the certificates in ${listIn(directory)}`);
+      err.print(
+        'Warning: until the upgrade is finalized, this command may miss certificates that another host has issued; run it on every host',
+      );
+    } else if (isListEnough && summary !== null) {
+      err.print(`Warning: ${reason}`);
+      out.line(offlineText(directory, summary));
+    } else {
+      throw failure(
+        `${advice} Until then, only a server's --client-crl-file can reject the certificates.`,
+      );
+    }
+  } finally {
+    retireUsers(call, plan);
+  }
 }
 
 function summaryText({ file, count }: RevocationSummary): string {
@@ -135,7 +195,7 @@ function summaryText({ file, count }: RevocationSummary): string {
 }
 
 function offlineText(directory: string, summary: RevocationSummary): string {
-  const head = `${summaryText(summary)}\nNothing is enforced yet, because no cluster was contacted.`;
+  const head = `${summaryText(summary)}\nNothing is enforced yet, because no cluster has committed the revocation.`;
   if (isHostsDirectory(directory)) {
     return [
       `${head} Run this command on a host.`,

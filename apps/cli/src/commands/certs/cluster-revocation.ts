@@ -2,9 +2,15 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decodeUtf8, encodeUtf8, escapeText } from '@conclave/base';
-import { PUBLISHED_LISTS_KEY, mergeRevocationLists, signedRevocationLists } from '@conclave/certs';
+import {
+  PUBLISHED_LISTS_KEY,
+  mergeRevocationLists,
+  signedRevocationLists,
+  signedSerials,
+} from '@conclave/certs';
 import {
   CertificatesService,
+  ClusterService,
   Compare,
   CompareTarget,
   InsightService,
@@ -34,6 +40,21 @@ export async function commitRevocation(
   });
   const behindMs = users.length === 0 ? 0 : Math.max(0, untilMs - Date.now());
   await sleep(SETTLE_MS + Math.min(behindMs, SKEW_MS_MAX));
+}
+
+/** The cluster cannot check the certificate of a member that is down. */
+export async function requireAllMembers(cluster: Endpoints): Promise<void> {
+  const { members } = await cluster.request(ClusterService.memberList, {});
+  await Promise.all(
+    members.map(({ ID }) => cluster.request(InsightService.gateways, { memberID: ID })),
+  );
+}
+
+/** Returns the serial numbers that Compose hosts have published with `publishList`. */
+export async function publishedSerials(cluster: Endpoints, directory: string): Promise<string[]> {
+  const request = { key: encodeUtf8(PUBLISHED_LISTS_KEY), serializable: true };
+  const [stored] = (await cluster.request(KvService.range, request)).kvs;
+  return stored ? signedSerials(decodeUtf8(stored.value), casIn(directory).join('\n')) : [];
 }
 
 export function isUnsupported(error: unknown): boolean {

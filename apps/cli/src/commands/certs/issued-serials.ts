@@ -7,6 +7,7 @@ import { X509Certificate, createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeFileAtomically } from '@conclave/certs';
+import { REVOCATIONS_FILE, type Revocations } from '@conclave/wire';
 import { readUserNames } from '../apply/read-declaration.js';
 
 /** One line of issued.jsonl. */
@@ -23,12 +24,30 @@ export function serialOf(certificate: string): string {
   return new X509Certificate(certificate).serialNumber.toLowerCase();
 }
 
-/** The serial number that every host of release 0.5.0 gives to the credentials of a user. */
-export function credentialSerial(user: string, revoked: ReadonlySet<string>): string {
-  for (let generation = 0; ; generation++) {
-    const digest = createHash('sha256').update(`${generation} ${user}`).digest('hex');
+/** Where the tools of a Compose host mount its member's data directory. */
+const MEMBER_DATA = '/member-data';
+
+/**
+ * The serial numbers that every host gives to the credentials of a user: the revoked generations, and then
+ * the current one.
+ */
+export function credentialSerials(user: string, revoked: ReadonlySet<string>): string[] {
+  for (const serials: string[] = []; ;) {
+    const digest = createHash('sha256').update(`${serials.length} ${user}`).digest('hex');
     const serial = `4${digest.slice(0, 31)}`;
-    if (!revoked.has(serial)) return serial;
+    serials.push(serial);
+    if (!revoked.has(serial)) return serials;
+  }
+}
+
+/** Returns the serial numbers that this host's member rejects, or null if they are unknown. */
+export function revokedByMember(dataDir = MEMBER_DATA): string[] | null {
+  const file = join(dataDir, REVOCATIONS_FILE);
+  if (!existsSync(file)) return existsSync(join(dataDir, 'member')) ? [] : null;
+  try {
+    return [...(JSON.parse(readFileSync(file, 'utf8')) as Revocations).serials];
+  } catch {
+    return null;
   }
 }
 
@@ -53,7 +72,7 @@ export function issuedSerials(
     recorded.length > 0 ||
     existsSync(join(directory, `user-${user}.crt`)) ||
     declaresUser(join(directory, '..', 'access.yml'), user);
-  return isKnown ? [...recorded, credentialSerial(user, revoked)] : [];
+  return isKnown ? [...recorded, ...credentialSerials(user, revoked)] : [];
 }
 
 /** Reports whether this is the `pki` of `compose init`, of which other hosts have copies. */

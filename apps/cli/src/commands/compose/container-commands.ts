@@ -97,9 +97,7 @@ export const composeSetupHost = containerCommand(async ({ environment, out, err 
   );
 });
 
-export const composeInitAccess = containerCommand(async (call) =>
-  (await initializeAccess(call)) ? 0 : 1,
-);
+export const composeInitAccess = containerCommand(initializeAccess);
 
 export const composeRunRenewal = containerCommand(runRenewal);
 

@@ -7,7 +7,12 @@ import { readFlags } from '../../shared/flags/parse-flags.js';
 import { UsageError, orUsageError } from '../../shared/subcommand/errors.js';
 import { readUserNames } from '../apply/read-declaration.js';
 import { filesOf, listIn, validateUserName } from '../certs/certificate-directory.js';
-import { recordSerial, serialOf } from '../certs/issued-serials.js';
+import {
+  credentialSerials,
+  recordSerial,
+  revokedByMember,
+  serialOf,
+} from '../certs/issued-serials.js';
 import { COMPOSE_CREDENTIALS } from './flags.js';
 import { locationOf, readIfExists, readSecret, writeFor, accessFor } from './files.js';
 import { readCredentialRecords, writeCredentialRecord } from './host-state.js';
@@ -15,6 +20,7 @@ import { userPair } from './issue.js';
 import { serialsIn } from './revocations.js';
 
 export interface CredentialPaths {
+  readonly memberData?: string;
   readonly pki: string;
   readonly natsSecret: string;
   readonly target: string;
@@ -27,7 +33,7 @@ export interface CredentialPaths {
 /** Returns the text to print. */
 export async function writeCredentials(
   args: readonly string[],
-  { pki, natsSecret, target, access, state }: CredentialPaths,
+  { pki, natsSecret, target, access, state, memberData }: CredentialPaths,
 ): Promise<string> {
   const flags = orUsageError(readFlags(args, COMPOSE_CREDENTIALS));
   const [user, surplus] = flags.words;
@@ -47,7 +53,10 @@ export async function writeCredentials(
   const uid = Number(flags.text('uid'));
   const secret = flags.bool('feed') ? readSecret(natsSecret) : null;
   const revoked = await serialsIn(readIfExists(listIn(pki)));
-  const { certificate, key } = await userPair(pki, user);
+  // Without the member's list, a derived number might be one that another host has revoked.
+  const known = revokedByMember(memberData);
+  const derived = known === null ? [] : credentialSerials(user, new Set([...revoked, ...known]));
+  const { certificate, key } = await userPair(pki, user, derived.at(-1));
   if (revoked.has(serialOf(certificate))) {
     throw new Error(
       `the certificate of ${user} is revoked; where the CA's key is, run \`conclavectl certs renew pki --users ${user}\`, and copy pki here`,

@@ -16,8 +16,6 @@ import { LOCAL_MEMBER } from './host-endpoints.js';
 const FILE = 'access.yml';
 const MEMBER_HEALTH = 'http://127.0.0.1:2381/health';
 const RETRY_MS = 1_000;
-/** The hosts start together, so their runs can conflict. */
-const ATTEMPTS_MAX = 10;
 
 class MemoryOutput extends Output {
   content = '';
@@ -44,26 +42,21 @@ export async function applyInitialAccess(
   return '';
 }
 
-/** Runs in a directory with the file and `pki`. Returns false if no attempt has succeeded. */
-export async function initializeAccess(
-  call: CommandCall,
-  attemptsMax = ATTEMPTS_MAX,
-): Promise<boolean> {
+/** Runs in a directory with the file and `pki`. Retries until it succeeds. */
+export async function initializeAccess(call: CommandCall): Promise<void> {
   const asRoot = userSettings('pki', 'user-root').map(([flag, file]) => [
     `CONCLAVECTL_${flag.toUpperCase()}`,
     file,
   ]);
   const environment = { ...call.environment, ...Object.fromEntries(asRoot) };
-  for (let attempt = 0, reported = ''; attempt < attemptsMax; await sleep(RETRY_MS)) {
+  for (let reported = ''; ; await sleep(RETRY_MS)) {
     // The member waits for the other hosts, which may start much later.
     if (!(await isMemberHealthy())) continue;
     const problem = await applyInitialAccess({ ...call, environment }, FILE, LOCAL_MEMBER);
-    if (problem === '') return true;
+    if (problem === '') return;
     if (problem !== reported) call.err.print(`error: ${FILE} was not applied: ${problem}`);
     reported = problem;
-    attempt++;
   }
-  return false;
 }
 
 function isMemberHealthy(): Promise<boolean> {
@@ -74,7 +67,7 @@ function isMemberHealthy(): Promise<boolean> {
 
 /** The compose.yml of release 0.5.0 has a service `access`, which must keep running. */
 export async function runAccess(call: CommandCall): Promise<never> {
-  await initializeAccess(call, Infinity);
+  await initializeAccess(call);
   writeFileSync(READY_FILE, '');
   call.out.print(
     'this service has no further work; take the compose.yml of this release to remove it',

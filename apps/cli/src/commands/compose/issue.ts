@@ -22,8 +22,13 @@ export async function serverPair(
   throw notIssued(`${server}.crt is not valid for ${address}`, `--hosts ${hosts.join()}`);
 }
 
-export async function userPair(pki: string, user: string): Promise<CertificatePair> {
-  const spec = userSpec(user, DAYS);
+/** `serial` applies only if this host issues the certificate. */
+export async function userPair(
+  pki: string,
+  user: string,
+  serial?: string,
+): Promise<CertificatePair> {
+  const spec = { ...userSpec(user, DAYS), ...(serial !== undefined && { serial }) };
   if (holdsCaKey(pki)) return createCertificate(spec, readCa(filesOf(pki, 'ca')));
   if (existsSync(filesOf(pki, `user-${user}`).keyFile)) return issuedPair(pki, `user-${user}`);
   throw notIssued(`user ${user} has no certificate`, `--users ${user}`);

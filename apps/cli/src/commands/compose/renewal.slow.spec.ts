@@ -153,6 +153,30 @@ test("a host that lacks the list does not undo the cluster's revocation by a ren
   await expectUsable(host, [`${SERVICE}/user`]);
 });
 
+test("a list covers another host's credentials, which skip the numbers that its member rejects", async () => {
+  const [issuer, revoker] = [await createHost(), await createHost()];
+  fs.mkdirSync(issuer.at('data/member'), { recursive: true });
+  for (let generation = 0; generation < 2; generation++) {
+    await issuer.credentials(SERVICE, 'app');
+    expect(await accepts(revoker, issuer.read(SERVICE, 'user.crt'))).toBe(true);
+    await revoke(revoker.paths.pki, 'app');
+    await settle([revoker]);
+    expect(await accepts(revoker, issuer.read(SERVICE, 'user.crt'))).toBe(false);
+    const entries = await readRevocationList(revoker.read('project/pki/revoked.crl'));
+    const serials = entries.map(({ serial }) => serial);
+    fs.writeFileSync(issuer.at('data/revocations.json'), JSON.stringify({ serials }));
+  }
+});
+
+test('credentials from a clock that was ahead are repaired', async () => {
+  const host = await createHost();
+  nowMs += 30 * DAY_MS;
+  await host.credentials(SERVICE, 'app');
+  nowMs -= 30 * DAY_MS;
+  await settle([host]);
+  await expectUsable(host, [`${SERVICE}/user`]);
+});
+
 test('a copy with another list adds its entries, and removes none', async () => {
   const host = await createHost();
   await host.credentials(SERVICE, 'app');

@@ -146,12 +146,17 @@ async function reissue(pki: string, current: string): Promise<CertificatePair | 
   const spec = readCertificate(current);
   const notBefore = new Date(new X509Certificate(current).validFrom);
   const isUser = spec.subject.commonName !== '';
-  // The clock may have been wrong at the last renewal.
-  const isPostdated = !isUser && notBefore.getTime() > Date.now();
+  // The clock may have been wrong at the last renewal. An earlier date cannot undo a revocation.
+  const isPostdated = notBefore.getTime() > Date.now();
   const isDue = daysLeft(current) < DAYS - RENEW_AFTER_DAYS || isPostdated;
   if (!isDue && isSignedBy(current, ca.certificate)) return null;
   return createCertificate(
-    { ...spec, days: DAYS, serial: serialOf(current), ...(isUser && { notBefore }) },
+    {
+      ...spec,
+      days: DAYS,
+      serial: serialOf(current),
+      ...(isUser && !isPostdated && { notBefore }),
+    },
     ca,
   );
 }

@@ -4,7 +4,7 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { PUBLISHED_LISTS_KEY, signedSerials } from '@conclave/certs';
 import { createAuthority } from '../certs/certificate-directory.js';
-import { credentialSerial, issuedSerials } from '../certs/issued-serials.js';
+import { credentialSerials, issuedSerials } from '../certs/issued-serials.js';
 import { readCredentialRecords, writeCredentialRecord } from './host-state.js';
 import { installRevocations } from './revocations.js';
 import { TestHost } from './testing/test-host.js';
@@ -39,8 +39,8 @@ test('issued.jsonl lists a replaced certificate until it expires, and credential
 });
 
 test('another host derives the saved serial numbers', () => {
-  expect(credentialSerial('app', new Set())).toBe(REVOKED);
-  expect(credentialSerial('app', new Set([REVOKED]))).toBe(GRANTED);
+  expect(credentialSerials('app', new Set())).toEqual([REVOKED]);
+  expect(credentialSerials('app', new Set([REVOKED]))).toEqual([REVOKED, GRANTED]);
 });
 
 test('the key and access-secrets each preserve the revocation', async () => {

@@ -40,7 +40,9 @@ export async function renewStackCertificates(root: string, env: Environment): Pr
     for (const kind of ['crt', 'key']) copy(`${server}.${kind}`, server, `own.${kind}`);
   }
   for (const name of fs.readdirSync(authority)) {
-    if (name === 'ca.crt' || name.startsWith('user-')) copy(name, 'clients');
+    // stack.sh commits a revocation from the clients' volume, and issued.jsonl names the other users.
+    if (name === 'ca.crt' || name === 'issued.jsonl' || name.startsWith('user-'))
+      copy(name, 'clients');
   }
   writeFiles(copies);
   await installRevocations(authority, stackVolumes(root));

@@ -1,8 +1,10 @@
 /**
  * The revocations that a member enforces and sends to gateways (ADR 44): those in the replicated state,
  * and those in a file beside its data. A restore leaves that file in place, and the member then proposes
- * whatever the restored state lacks.
+ * whatever the restored state lacks. The file names the trusted CAs, because the directory may be reused for
+ * another cluster, which has users of the same names.
  */
+import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Probe } from '@conclave/base';
@@ -33,6 +35,8 @@ export class MemberRevocations {
   #replicated = NO_REVOCATIONS;
   /** `#all` has revocations that `#replicated` lacks. */
   #isAhead = false;
+  #cas: readonly string[];
+  #checkCasAtMs = 0;
   #saveAtMs = 0;
   #proposeAtMs = 0;
 
@@ -40,11 +44,34 @@ export class MemberRevocations {
     this.#file = join(dataDir, REVOCATIONS_FILE);
     this.#ports = ports;
     this.#probe = probe;
-    if (existsSync(this.#file)) this.add(readSaved(this.#file, probe));
-    this.#saved = this.#all;
+    this.#cas = trustedCas(ports) ?? [];
+    if (existsSync(this.#file)) this.add(readSaved(this.#file, this.#cas, probe));
   }
 
-  add(added: Revocations): void {
+  /** Lists this member's certificates, and those of the members and gateways that are connected to it. */
+  serialsInUse(): string[] {
+    const { clientTls, peerTls } = this.#ports;
+    const lists = [
+      clientTls?.ownSerials(),
+      peerTls?.ownSerials(),
+      peerTls?.revokedPeers.openSerials(),
+    ];
+    return [...new Set(lists.flatMap((serials) => serials ?? []))];
+  }
+
+  /** Adds revocations from outside the replicated state, except those that would disconnect a server. */
+  add({ serials, users }: Revocations): void {
+    const used = this.serialsInUse().filter((serial) => serials.includes(serial));
+    if (used.length > 0) {
+      this.#probe.log('error', 'not importing the revocation of certificates that servers use', {
+        serials: used.join(),
+        advice: 'replace these certificates, and revoke them again',
+      });
+    }
+    this.#enforce({ serials: serials.filter((serial) => !used.includes(serial)), users });
+  }
+
+  #enforce(added: Revocations): void {
     const all = mergeRevocations(this.#all, added);
     this.#isAhead = mergeRevocations(this.#replicated, all) !== this.#replicated;
     if (all === this.#all) return;
@@ -60,13 +87,14 @@ export class MemberRevocations {
   update(replicated: Revocations): Revocations {
     if (replicated !== this.#replicated) {
       this.#replicated = replicated;
-      this.add(replicated);
+      this.#enforce(replicated);
     }
     return this.#all;
   }
 
   poll(replica: Replica, nowMs: number): void {
     const all = this.update(replica.machine.revocations);
+    if (all !== NO_REVOCATIONS && nowMs >= this.#checkCasAtMs) this.#followCaRotation(nowMs);
     if (all !== this.#saved && nowMs >= this.#saveAtMs) this.#save(nowMs);
     if (!this.#isAhead || nowMs < this.#proposeAtMs) return;
     if (!replica.published || replica.machine.feature < Feature.REVOCATIONS) return;
@@ -80,9 +108,19 @@ export class MemberRevocations {
     });
   }
 
+  #followCaRotation(nowMs: number): void {
+    this.#checkCasAtMs = nowMs + RETRY_MS;
+    const cas = trustedCas(this.#ports) ?? this.#cas;
+    if (cas.join() !== this.#cas.join()) this.#saved = NO_REVOCATIONS;
+    this.#cas = cas;
+  }
+
   #save(nowMs: number): void {
     try {
-      writeFileDurablySync(this.#file, `${JSON.stringify({ format: FORMAT, ...this.#all })}\n`);
+      writeFileDurablySync(
+        this.#file,
+        `${JSON.stringify({ format: FORMAT, cas: this.#cas, ...this.#all })}\n`,
+      );
       this.#saved = this.#all;
     } catch (error) {
       this.#saveAtMs = nowMs + RETRY_MS;
@@ -92,11 +130,25 @@ export class MemberRevocations {
   }
 }
 
+/** Returns digests of the CAs for clients, or else of those for peers. Null while a file is unusable. */
+function trustedCas({ clientTls, peerTls }: TlsPorts): string[] | null {
+  const state = (clientTls?.files.trustedCaFile ? clientTls : peerTls)?.refresh();
+  if (state === null) return null;
+  return (state?.anchors ?? []).map(({ publicKey }) =>
+    createHash('sha256').update(publicKey).digest('hex'),
+  );
+}
+
 /** Every member has a copy, so a damaged one does not prevent the start. */
-function readSaved(file: string, probe: Probe): Revocations {
+function readSaved(file: string, cas: readonly string[], probe: Probe): Revocations {
   try {
-    const saved = JSON.parse(readFileSync(file, 'utf8')) as Revocations & { format: unknown };
+    const saved = JSON.parse(readFileSync(file, 'utf8')) as Revocations & {
+      format: unknown;
+      cas?: string[];
+    };
     if (saved.format !== FORMAT) throw new Error(`unknown format ${String(saved.format)}`);
+    if (saved.cas?.length && !saved.cas.some((ca) => cas.includes(ca)))
+      throw new Error('the file belongs to a cluster with other CAs');
     const list = Revocations.decode(Revocations.encode(saved));
     if (!areValidRevocations(list)) throw new Error('invalid entry');
     return list;

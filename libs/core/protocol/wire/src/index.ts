@@ -158,6 +158,8 @@ export {
   writePriority,
 } from './scheduling-rules.js';
 export {
+  CERTIFICATE_IN_USE,
+  type MemberSurvey,
   NO_REVOCATIONS,
   REVOCATIONS_BYTES_MAX,
   REVOCATIONS_FILE,

@@ -7,6 +7,18 @@ export const REVOCATIONS_BYTES_MAX = 512 * 1024;
 /** A member's copy in its data directory, which a restore leaves in place. */
 export const REVOCATIONS_FILE = 'revocations.json';
 
+/** The start of an error message, on which `conclavectl` matches. */
+export const CERTIFICATE_IN_USE = 'conclave: a member or gateway still uses the certificate';
+
+/** A member's report for the checks that precede a revocation. */
+export interface MemberSurvey {
+  readonly id: bigint;
+  /** Its clock, relative to that of the member that requested the report. */
+  readonly aheadMs: number;
+  /** Of its own certificates, and of those on its open peer connections. */
+  readonly serials: readonly string[];
+}
+
 export const NO_REVOCATIONS: Revocations = { serials: [], users: [] };
 
 /** Returns `known` itself if `added` has nothing new. Neither argument is modified. */

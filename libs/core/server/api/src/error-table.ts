@@ -179,6 +179,10 @@ export const ERROR_TABLE = Object.freeze({
     Status.FAILED_PRECONDITION,
     'conclave: the clocks of the client and the member differ by more than a minute',
   ),
+  'revocation-unchecked': row(
+    Status.FAILED_PRECONDITION,
+    'conclave: the revocation cannot be checked, because no quorum responds on new peer connections',
+  ),
   'too-many-revocations': row(
     Status.FAILED_PRECONDITION,
     'conclave: the revoked certificates would exceed the maximum of 512 KiB',

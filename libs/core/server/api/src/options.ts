@@ -8,6 +8,7 @@ import {
   type Scheduler,
 } from '@conclave/base';
 import type { ReplicaView } from '@conclave/replica';
+import type { MemberSurvey } from '@conclave/wire';
 
 export interface ApiOptions {
   /** The etcd version that Status reports. Clients enable features based on it. */
@@ -89,6 +90,10 @@ export interface ApiPorts {
   readonly scheduler: Scheduler;
   /** The size of the state engine on disk, and the part of it that is in use. */
   readonly sizeBytes: () => { readonly total: number; readonly inUse: number };
+  /** Calls `done` within a bounded time, with the members that have responded. */
+  readonly surveyMembers?:
+    | ((ids: readonly bigint[], done: (reports: readonly MemberSurvey[]) => void) => void)
+    | undefined;
   readonly isOnlyCopyDamaged?: () => boolean;
   /** Without it, Maintenance.Snapshot returns UNIMPLEMENTED. */
   readonly backups?: BackupSource;

@@ -77,6 +77,7 @@ export interface MemberPorts extends PeerHostPorts {
   readonly auth?: AuthPorts;
   /** Absent if the data is not stored in files. */
   readonly verifyData?: VerifyData;
+  readonly surveyMembers?: Api['context']['ports']['surveyMembers'];
   /** Requests the state hash from all other members. Calls `done` once, within a bounded time. */
   requestHashes(revision: Revision, done: (hashes: readonly MemberHash[]) => void): void;
 
@@ -186,6 +187,7 @@ export class Member {
       backups: this.backups,
       newMemberId: (urls) => ports.newMemberId(urls),
       auth: ports.auth,
+      surveyMembers: ports.surveyMembers,
     });
     this.replica.onLeaderChange(() => this.#peers.changed());
     // Listeners are also notified when the member has published itself, before it reports ready.

@@ -2,7 +2,7 @@
 import { type Channel, NO_PROBE } from '@conclave/base';
 import type { MembersFrame } from '@conclave/wire';
 import { SeededClock } from '../testing/fake-cluster.js';
-import { type Dial, type LinkOwner, LinkPool } from './link-pool.js';
+import { type Dial, type LinkOwner, LinkPool, type RevocationPort } from './link-pool.js';
 
 interface Cluster {
   readonly name: string;
@@ -20,6 +20,7 @@ let clock: SeededClock;
 let running: Map<string, Cluster & { urls: string }>;
 let served: Set<string>;
 let log: string[];
+const enforced = new Set<string>();
 
 beforeEach(() => {
   [clock, running, served, log] = [new SeededClock(1), new Map(), new Set(), []];
@@ -46,7 +47,14 @@ function reportOf({
     .map((url) => ({ id: idOf(url), name, linkUrls: [url], learner: false }));
   const timeline = { origin, appliedIndex: 9, epochs: [{ index: 5, id: origin }] };
   const applied = { appliedTerm: 3, appliedIndex: 9, timeline, recoveryStamp };
-  return { type: 'members', term: 3, leaderId: 1n, ...applied, members };
+  return {
+    type: 'members',
+    term: 3,
+    leaderId: 1n,
+    ...applied,
+    members,
+    revocations: { serials: [name], users: [] },
+  };
 }
 
 /** URLs respond in alphabetical order. */
@@ -76,7 +84,13 @@ const dial: Dial = (url, owner) => {
 
 function startGateway(seeds: string): LinkPool {
   const probe = { ...NO_PROBE, log: (...line: unknown[]) => void log.push(JSON.stringify(line)) };
-  return new LinkPool({ orphanMs: 10_000 }, { clock, probe, dial }, seeds.split(''), {
+  const revoked: RevocationPort = {
+    add: ({ serials }) => serials.forEach((serial) => enforced.add(serial)),
+    reset: () => enforced.clear(),
+    disconnect: () => true,
+  };
+  enforced.clear();
+  return new LinkPool({ orphanMs: 10_000 }, { clock, probe, dial, revoked }, seeds.split(''), {
     linkUp() {},
     linkDown() {},
     timelineChanged() {},
@@ -96,6 +110,7 @@ describe('a starting gateway', () => {
     start(PRODUCTION, 'bc');
     startGateway('abc');
     expect([servedDuring(200), servedDuring(60_000)]).toEqual(['production', 'production']);
+    expect([...enforced]).toEqual(['production']);
   });
 
   test('waits while two clusters respond and neither has a majority', () => {
@@ -126,6 +141,7 @@ describe('a starting gateway', () => {
     start(PRODUCTION, 'bc');
     clock.run(500);
     expect([servedDuring(9_000), servedDuring(60_000)]).toEqual(['', 'production']);
+    expect([...enforced]).toEqual(['production']);
   });
 
   test.each([

@@ -63,6 +63,7 @@ export interface LinkOwner {
 /** Enforces the revoked certificates on a gateway's connections. */
 export interface RevocationPort {
   add(revocations: Revocations): void;
+  reset(): void;
   /** Closes the revoked connections. Returns true once they are closed and their calls are canceled. */
   disconnect(): boolean;
 }
@@ -354,6 +355,7 @@ export class LinkPool {
     this.#isWithdrawn = false;
     // The recoveries of an unrelated cluster must not make the next one look outdated.
     this.#timeline = new ServedTimeline();
+    this.#ports.revoked?.reset();
     this.#router.timelineChanged();
   }
 
@@ -397,12 +399,13 @@ export class LinkPool {
     let isParked = false;
     let isCleared = false;
     let priorities: MembersFrame['priorities'];
+    let revocations: MembersFrame['revocations'];
     return {
       up: (channel) => this.#router.linkUp({ linkId, memberId, channel }),
       members: (frame) => {
         if (isParked) return true;
         priorities = frame.priorities ?? priorities;
-        if (frame.revocations !== undefined) revoked?.add(frame.revocations);
+        revocations = frame.revocations ?? revocations;
         const isServed = this.#isServed(linkId, endpoint, frame, incarnation);
         if (wasServed && !isServed) {
           probe.log('error', 'ignoring a member on another timeline', {
@@ -422,6 +425,8 @@ export class LinkPool {
         }
         wasServed = isServed;
         if (!isServed) return false;
+        if (revocations !== undefined) revoked?.add(revocations);
+        revocations = undefined;
         this.#linked.set(memberId, linkId);
         const isCurrent = this.#isCurrentList(linkId, frame);
         if (isCurrent) this.#applyList(frame);

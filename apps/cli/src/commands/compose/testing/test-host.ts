@@ -53,6 +53,7 @@ export class TestHost {
     return writeCredentials(args, {
       ...this.paths,
       natsSecret,
+      memberData: this.at('data'),
       target: this.at(target),
       access: this.at('project/access.yml'),
     });

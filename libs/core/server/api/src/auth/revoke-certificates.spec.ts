@@ -33,3 +33,30 @@ test('the later clock applies, and a wrong clock or invalid entry revokes nothin
     ],
   });
 });
+
+test.each([
+  ['another member uses the certificate', [0, 0, 0], 'c', 'still uses'],
+  ['no quorum responds', [0], 'f', 'no quorum'],
+  ['this clock is ahead', [0, -61_000, -61_000], 'f', 'clocks'],
+  ['another clock is ahead', [0, 0, 61_000], 'f', 'clocks'],
+  ['one other clock is behind', [0, 0, -61_000], 'f', null],
+  ['one member is down', [0, 0], 'f', null],
+])('the survey decides if %s', (_, clocks, serial, error) => {
+  const bench = new Bench();
+  for (const id of [11n, 12n]) bench.replica.addMember(id, `m${id}`);
+  bench.replica.raiseFeature(Feature.REVOCATIONS);
+  const reports = clocks.map((aheadMs, i) => ({
+    id: BigInt(10 + i),
+    aheadMs,
+    serials: [(10 + i).toString(16)],
+  }));
+  const surveyMembers = (_ids: unknown, done: (all: typeof reports) => void) => done(reports);
+  Object.assign(bench.api.context.ports, { surveyMembers });
+  const request = {
+    serials: [serial],
+    users: ['ann'],
+    nowMs: Math.floor(bench.replica.clock.wallMs()),
+  };
+  expect(bench.status(REVOKE, request)).toContain(error ?? '');
+  expect(bench.replica.machine.revocations.serials).toEqual(error === null ? [serial] : []);
+});

@@ -1,6 +1,9 @@
 /** The Certificates service (ADR 44). It does not check the quota, so it works in a full store. */
+import { Status, escapeText, hexId } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
 import {
+  CERTIFICATE_IN_USE,
+  type MemberSurvey,
   RequestField,
   Revocations,
   RevokeCertificatesRequest,
@@ -20,10 +23,62 @@ export function revokeCertificates(api: ApiContext, call: UnaryCall, body: Uint8
   const untilMs = Math.max(nowMs, ownMs);
   const added = { serials, users: users.map((name) => ({ name, untilMs })) };
   if (!areValidRevocations(added)) return call.fail('invalid-revocation');
-  if (users.length > 0 && Math.abs(nowMs - ownMs) > SKEW_MS_MAX) return call.fail('clocks-differ');
   const reply = (): void =>
     api.reply(call, RevokeCertificatesResponse.encode({ header: null, untilMs }));
-  requireFeature(api, call, Feature.REVOCATIONS, () =>
-    api.write(call, RequestField.REVOKE_CERTIFICATES, Revocations.encode(added), reply),
+  survey(api, (reports) => {
+    if (call.isFinished) return;
+    // This precedes the feature check, after which the caller would fall back to a revocation list.
+    const inUse = checkUnused(api, serials, reports);
+    if (inUse !== null) return call.end(Status.FAILED_PRECONDITION, inUse);
+    requireFeature(api, call, Feature.REVOCATIONS, () => {
+      if (!isQuorum(api, reports)) return call.fail('revocation-unchecked');
+      if (users.length > 0 && Math.abs(nowMs - ownMs) > SKEW_MS_MAX)
+        return call.fail('clocks-differ');
+      const skew = users.length > 0 ? checkClocks(api, reports) : null;
+      if (skew !== null) return call.end(Status.FAILED_PRECONDITION, skew);
+      api.write(call, RequestField.REVOKE_CERTIFICATES, Revocations.encode(added), reply);
+    });
+  });
+}
+
+type Reports = readonly MemberSurvey[];
+
+function survey({ replica, ports }: ApiContext, done: (reports: Reports) => void): void {
+  const ids = replica.machine.members.map(({ id }) => id);
+  if (ports.surveyMembers === undefined)
+    return done(ids.map((id) => ({ id, aheadMs: 0, serials: [] })));
+  ports.surveyMembers(
+    ids.filter((id) => id === replica.memberId || replica.isConnected(id)),
+    done,
   );
+}
+
+function isQuorum({ replica }: ApiContext, reports: Reports): boolean {
+  const voters = replica.machine.members.filter(({ isLearner }) => !isLearner);
+  return 2 * voters.filter(({ id }) => reports.some((one) => one.id === id)).length > voters.length;
+}
+
+function checkUnused(api: ApiContext, serials: readonly string[], reports: Reports): string | null {
+  const added = new Set(serials);
+  for (const serial of api.replica.machine.revocations.serials) added.delete(serial);
+  for (const report of reports) {
+    const serial = report.serials.find((one) => added.has(one));
+    if (serial === undefined) continue;
+    return `${CERTIFICATE_IN_USE} with serial ${serial} (reported by ${nameOf(api, report)}); install new certificates, and restart the members and gateways one at a time`;
+  }
+  return null;
+}
+
+/** The caller may share this member's clock. A minority that is behind has issued nothing that is missed. */
+function checkClocks(api: ApiContext, reports: Reports): string | null {
+  const agreeing = reports.filter(({ aheadMs }) => Math.abs(aheadMs) <= SKEW_MS_MAX);
+  const isConfirmed = isQuorum(api, agreeing);
+  const other = reports.find((one) => !agreeing.includes(one) && (one.aheadMs > 0 || !isConfirmed));
+  if (other === undefined) return null;
+  const names = [{ id: api.replica.memberId }, other].map((one) => nameOf(api, one)).join(' and ');
+  return `conclave: the clocks of ${names} differ by ${Math.round(Math.abs(other.aheadMs) / 1_000)} s; correct the wrong clock, or revoke the certificate by its file`;
+}
+
+function nameOf({ replica }: ApiContext, { id }: { readonly id: bigint }): string {
+  return escapeText(replica.machine.members.find((one) => one.id === id)?.name ?? '') || hexId(id);
 }

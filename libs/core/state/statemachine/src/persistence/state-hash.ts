@@ -22,6 +22,7 @@ const TABLES: ReadonlyMap<number, string> = new Map([
   [RowKind.USER, 'users'],
   [RowKind.ROLE, 'roles'],
   [RowKind.QUOTA, 'quotas'],
+  [RowKind.REVOCATIONS, 'revoked certificates'],
   [RowKind.V2_NODE, 'v2 keys'],
 ]);
 

@@ -58,6 +58,10 @@ export class RevokedPeers {
     return revoked.length === 0;
   }
 
+  openSerials(): string[] {
+    return [...this.#open.values()].map(({ serial }) => serial);
+  }
+
   #revokedSockets(): Duplex[] {
     return [...this.#open].filter(([, one]) => this.#isRevoked(one)).map(([socket]) => socket);
   }

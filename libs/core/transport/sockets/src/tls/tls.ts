@@ -149,6 +149,12 @@ export class Tls {
     return revoked && { anchors: dialing.anchors, chain: dialing.chain, expiryMs, revoked };
   }
 
+  /** Returns the serial numbers of the certificates that this process presents, in hexadecimal. */
+  ownSerials(): string[] {
+    const loaders = this.files.certFile === '' ? [this.#dialing] : [this.#dialing, this.#listening];
+    return loaders.flatMap((loader) => loader.get()?.chain[0]?.serial.toString(16) ?? []);
+  }
+
   #warnIfOutOfDate(cert: Buffer): void {
     const { validFrom, validTo } = new X509Certificate(cert);
     const nowMs = Date.now();

@@ -284,11 +284,14 @@ describe('a test restore', () => {
     expect(await verifyWith({ index: 999, changeIndex: 999 })).toBeNull();
   });
 
-  test.each(['leases', 'users', 'roles', 'quotas'])('fails if the %s differ', async (name) => {
-    const tables = { ...live.tables, [name]: 0 };
-    await expect(verifyWith({ tables })).rejects.toThrow(`have different ${name}`);
-    expect(await verifyWith({ tables, index: 999, changeIndex: 999 })).toMatch('not uploaded');
-  });
+  test.each(['leases', 'users', 'roles', 'quotas', 'revoked certificates'])(
+    'fails if the %s differ',
+    async (name) => {
+      const tables = { ...live.tables, [name]: 1 };
+      await expect(verifyWith({ tables })).rejects.toThrow(`have different ${name}`);
+      expect(await verifyWith({ tables, index: 999, changeIndex: 999 })).toMatch('not uploaded');
+    },
+  );
 
   test('fails if the keys differ, or a part is damaged', async () => {
     await expect(verifyWith({ hash: 1 })).rejects.toThrow('but 1 on this member');
