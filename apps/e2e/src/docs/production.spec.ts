@@ -491,6 +491,8 @@ test('withdrawn access stays withdrawn', async () => {
         await until('every server rejects it', async () =>
           (await read()).every((text) => /Error/.test(text)),
         );
+        // Gateways need the list only for a certificate that the cluster has not revoked.
+        await run(workstation, `conclavectl certs renew pki --users ${user}`);
       }
       for (const block of codeBlocks(SECURITY, 'sh', 'Install a revocation list'))
         for (const host of hostsOf(site, block))

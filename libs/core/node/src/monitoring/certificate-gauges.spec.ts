@@ -36,6 +36,8 @@ const DEFAULTS = { issuer: OLD, cas: [OLD], days: 5, revoked: [2] };
 let root = '';
 let telemetry: Telemetry;
 let gauges: CertificateGauges;
+let member: Tls;
+let gateway: Tls;
 
 function install(server: string, changes: Partial<typeof DEFAULTS> = {}) {
   const { issuer, cas, days, revoked } = { ...DEFAULTS, ...changes };
@@ -59,8 +61,8 @@ beforeEach(() => {
   root = fs.mkdtempSync(join(tmpdir(), 'conclave-gauges-'));
   const log = { level: 'fatal', format: 'json', outputs: [] } as const;
   telemetry = new Telemetry({ strict: true, log, catalogue: NODE_CATALOGUE });
-  const member = new Tls(install('member'), { probe: telemetry, label: 'peers' });
-  const gateway = new Tls(install('gateway'));
+  member = new Tls(install('member'), { probe: telemetry, label: 'peers' });
+  gateway = new Tls(install('gateway'));
   gauges = new CertificateGauges(
     { telemetry, clientTls: member, peerTls: member },
     {
@@ -110,6 +112,20 @@ test.each([
     expect(causes()).toBe(cause);
     install('gateway', changes);
     expect(causes()).toBe('');
+  },
+);
+
+test.each([
+  [[2, 26], [2], ''],
+  [[2, 3, 26], [2], 'revocations-missing'],
+  [[2, 3], [2, 26], 'revocations-missing'],
+])(
+  'if the cluster has revoked 26, a member lists %j and a gateway %j, the error is "%s"',
+  (ofMember, ofGateway, cause) => {
+    install('member', { revoked: ofMember });
+    install('gateway', { revoked: ofGateway });
+    for (const tls of [member, gateway]) tls.revokedPeers.set({ serials: ['1a'], users: [] });
+    expect(causes()).toBe(cause);
   },
 );
 

@@ -3,7 +3,7 @@
  * files change, so a gateway that a procedure has skipped would otherwise look healthy.
  *
  * Fields: `expiry` in Unix seconds; `chain`, the peer certificates in base64; `cas`, digests of the CAs for
- * clients; `revoked`, the length of the revocation list for clients; or only `unusable`.
+ * clients; `revoked`, the number of client certificates that only the CRL file revokes; or only `unusable`.
  */
 import { createHash } from 'node:crypto';
 import {
@@ -32,7 +32,7 @@ export function certificatesNotice(clientTls: Tls | null, peerTls: Tls | null): 
     expiry: String(expiryMs / 1_000),
     chain: listOf(peers?.chain.map(({ raw }) => raw.toString('base64'))),
     cas: listOf(clients?.anchors?.map(digestOf)),
-    revoked: String(clients?.revoked.size ?? 0),
+    revoked: String(clients?.fileOnlyRevocations ?? 0),
   };
 }
 
@@ -50,7 +50,8 @@ export function gatewayTlsError(
   const isSuccessor = (ca: Certificate): boolean =>
     shared.some(({ subject, notAfterMs }) => subject === ca.subject && notAfterMs <= ca.notAfterMs);
   if (own.some((ca) => !shared.includes(ca) && isSuccessor(ca))) return 'ca-missing';
-  const lacksRevocations = shared.length > 0 && Number(revoked) < (clients?.revoked.size ?? 0);
+  const lacksRevocations =
+    shared.length > 0 && Number(revoked) < (clients?.fileOnlyRevocations ?? 0);
   return lacksRevocations ? 'revocations-missing' : null;
 }
 

@@ -58,6 +58,12 @@ export class RevokedPeers {
     return revoked.length === 0;
   }
 
+  /** Counts the entries of a CRL that these revocations lack. It does not scan the CRL, which may be huge. */
+  countMissing(crl: ReadonlySet<bigint>): number {
+    if (crl.size === 0) return 0;
+    return crl.size - [...this.#serials].filter((serial) => crl.has(BigInt(`0x${serial}`))).length;
+  }
+
   openSerials(): string[] {
     return [...this.#open.values()].map(({ serial }) => serial);
   }

@@ -58,9 +58,11 @@ export interface TlsState extends Trust {
   readonly chain: readonly Certificate[];
   /** When a certificate or its CA expires, or `Infinity`. */
   readonly expiryMs: number;
+  /** The number of entries in `revoked` that the cluster's revocations lack. */
+  readonly fileOnlyRevocations: number;
 }
 
-type LoadedContext = TlsContext & Omit<TlsState, 'revoked'>;
+type LoadedContext = TlsContext & Omit<TlsState, 'revoked' | 'fileOnlyRevocations'>;
 
 /** How long a mismatched certificate and key are treated as a rotation in progress. */
 const ROTATION_GRACE_MS = 10_000;
@@ -146,7 +148,10 @@ export class Tls {
       });
     }
     const revoked = this.#revoked === null ? NONE : this.#revoked.get();
-    return revoked && { anchors: dialing.anchors, chain: dialing.chain, expiryMs, revoked };
+    if (revoked === null) return null;
+    const { anchors, chain } = dialing;
+    const fileOnlyRevocations = this.revokedPeers.countMissing(revoked);
+    return { anchors, chain, expiryMs, revoked, fileOnlyRevocations };
   }
 
   /** Returns the serial numbers of the certificates that this process presents, in hexadecimal. */
