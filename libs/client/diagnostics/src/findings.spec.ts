@@ -419,6 +419,13 @@ test.each([false, true])(
   },
 );
 
+test('no-answer suggests only a new certificate if the current one is revoked', () => {
+  const fault = 'the server at https://a rejected the connection: certificate serial 1f revoked';
+  const [finding] = diagnoseCluster({ silent: [{ url: 'https://a', fault }] });
+  expect(finding?.code).toBe('no-answer');
+  expect(finding?.cure).toMatch(/^issue a new certificate[^;]*$/);
+});
+
 test.each([false, true])('no-answer suggests --data-dir unless it was given: %s', (hasDataDirs) => {
   const silent = [{ url: 'http://a:2379', fault: 'connection refused' }];
   expect(diagnoseCluster({ silent, hasDataDirs })[0]?.cure.includes('--data-dir')).toBe(

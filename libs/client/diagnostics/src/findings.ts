@@ -55,6 +55,16 @@ function renderFinding(finding: Finding, service: ServiceCommands): Diagnosis {
     : { ...rendered, commands: recoverCommands(service, rejoins, args) };
 }
 
+const ENDPOINT_ADVICE = {
+  why: 'clients that use this endpoint cannot connect',
+  cure: 'set --endpoints or ETCDCTL_ENDPOINTS to the client URL of a running member or gateway',
+};
+const REVOKED = /rejected the connection: certificate serial \w+ revoked/;
+const REVOKED_ADVICE = {
+  why: 'the server is running, but this client certificate is revoked',
+  cure: 'issue a new certificate for this user, or set --cert and --key to a valid one',
+};
+
 function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): readonly Finding[] {
   const unreachable = facts.silent
     .filter(({ url }) => !isMemberUrl(url, facts))
@@ -63,8 +73,7 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
         level: 'warning',
         code: 'silent-endpoint',
         what: `endpoint ${url} is unreachable: ${fault}`,
-        why: 'clients that use this endpoint cannot connect',
-        cure: 'set --endpoints or ETCDCTL_ENDPOINTS to the client URL of a running member or gateway',
+        ...(REVOKED.test(fault) ? REVOKED_ADVICE : ENDPOINT_ADVICE),
       };
     });
   if (!('members' in facts)) {
@@ -88,12 +97,14 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
 }
 
 function noAnswer(silent: Finding, { hasPeerUrls, hasDataDirs }: EndpointFacts): Finding {
+  const critical: Finding = { ...silent, level: 'trouble', code: 'no-answer' };
+  if (REVOKED.test(silent.what)) return critical;
   const next = hasPeerUrls ? '' : advice`, or try: ${runDoctor('--peer-urls URLS')}`;
   const exited = hasDataDirs
     ? ''
     : '; if the members exit because of their data, run doctor on their hosts with --data-dir';
   const cure = advice`${silent.cure}${exited}; a member that is still starting, or has started without a quorum, listens only on its peer URL, so read its log${next}`;
-  return { ...silent, level: 'trouble', code: 'no-answer', cure };
+  return { ...critical, cure };
 }
 
 function leaderlessEndpoint(url: string): Finding {
