@@ -43,6 +43,10 @@ export async function revoke(site: Site): Promise<void> {
   await until('every host rejects them', 10, () => site.checkWithdrawn());
   await second.shell('docker compose start renewal');
   await site.startService(third);
+  await until('the member has the longer list', 60, () =>
+    second.shell('docker compose exec -T member cat /secrets/revoked.crl | cmp - pki/revoked.crl'),
+  );
+  assert.doesNotMatch(await second.conclavectl('doctor || test $? = 1'), /gateway-tls/);
 
   const created = await httpGet(`https://${first.address}:8087/new`, {
     ca: site.read('pki/ca.crt'),

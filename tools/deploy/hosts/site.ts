@@ -18,7 +18,7 @@ const WRITE_PAUSE_MS = 3_000;
 export const UPDATE = 'Change a setting or upgrade';
 /** The findings of `doctor` that a busy machine does not explain. */
 const UNEXPECTED =
-  /^(critical|\w+ (hosts-differ|host-service-failing|check-failed|certificate-ends|gateways-missing|gateway-tls))/m;
+  /^(critical|\w+ (hosts-differ|host-service-failing|check-failed|certificate-ends|gateways-missing))/m;
 
 export class Site {
   readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), 'hosts-'));
