@@ -31,7 +31,7 @@ export const METRICS_READ = [
   'conclave_server_restore_skipped',
   'conclave_standby_',
   'conclave_tls_',
-  'conclave_server_gateways',
+  'conclave_server_gateway',
   'etcd_debugging_mvcc_compact_revision',
   'etcd_debugging_mvcc_keys_total',
   'etcd_debugging_mvcc_pending_events_total',
