@@ -36,3 +36,14 @@ slowTest(
   },
   180_000,
 );
+
+// A change takes effect when it is applied, and a commit index alone is not written. One of two voters is
+// destroyed just after a third is added. The other restarts with the old configuration, which needs both.
+slowTest(
+  'expected failure: two voters cannot lose one until the addition of a third is durably committed',
+  () => {
+    const { message } = cluster.runScenario(cluster.drawScenario(1001, {}));
+    expect(message).toMatch(/until all members follow one leader; .*m2 down, .*m4 starting/);
+  },
+  180_000,
+);
