@@ -314,3 +314,11 @@ test('with release 0.5.0, the command warns, and the lists that Compose hosts pu
   await reports('bob', 1, 'these gateways run a release before 0.6.0');
   expect(await results(certificateOf('user-root'))).toEqual(ACCEPTED);
 }, 300_000);
+
+test.each([
+  [[], 'requires a user name'],
+  [['ann', '--users', 'bob'], 'unknown flag --users'],
+])('certs revoke DIR %j is a usage error', async (args, text) => {
+  const result = await ctl('certs', 'revoke', pki(), ...args);
+  expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining(text) });
+});
