@@ -155,7 +155,7 @@ function simulations(): string[] {
     `npm run -s sim:mutants -- --workers 1 --only ${MUTANT_SAMPLE.join(',')}`,
     simulate('--seeds 500'),
     // Seed 1001 is a known failure, which `regressions.spec.ts` runs.
-    simulate('--seeds 11 --level 2', 1002),
+    simulate('--seeds 12 --level 2', 1002),
     `npm run -s sim:determinism -- --quick --other-node ${nodePath(OLDEST_NODE)}`,
     simulate('--seeds 4 --failovers'),
     simulate('--seeds 6 --auto-join'),
