@@ -113,7 +113,7 @@ function useBitnamiDirectory(start: Start, { dataDir }: NodeConfig, hasVolume: b
 function useBitnamiAddresses(start: Start, config: NodeConfig, hasMoved: boolean): void {
   const { env, warnings } = start;
   if (isSet(start, 'listen-client-urls') || isSet(start, 'config-file')) return;
-  if (hasMoved || hasAddressesMark(config)) {
+  if (hasMoved || ensureAddressesMark(config)) {
     env['ETCD_LISTEN_CLIENT_URLS'] = 'http://0.0.0.0:2379';
     if (!isSet(start, 'advertise-client-urls')) {
       env['ETCD_ADVERTISE_CLIENT_URLS'] = 'http://127.0.0.1:2379';
@@ -126,7 +126,7 @@ function useBitnamiAddresses(start: Start, config: NodeConfig, hasMoved: boolean
 }
 
 /** Marks a new member first. */
-function hasAddressesMark({ dataDir, dryRun }: NodeConfig): boolean {
+function ensureAddressesMark({ dataDir, dryRun }: NodeConfig): boolean {
   if (holdsMember(dataDir)) return fs.existsSync(path.join(dataDir, ADDRESSES_MARK));
   return dryRun || writeMark(dataDir, ADDRESSES_MARK) === null;
 }

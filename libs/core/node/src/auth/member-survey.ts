@@ -10,7 +10,7 @@ const PATH = '/members/survey';
 /** Shorter than the default timeout of `conclavectl`. */
 const TIMEOUT_MS = 3_000;
 
-function ownPage({ opened, revocations }: NodeContext) {
+function localReport({ opened, revocations }: NodeContext) {
   return { id: hexId(opened.memberId), nowMs: Date.now(), serials: revocations.serialsInUse() };
 }
 
@@ -18,7 +18,7 @@ export function withSurveyRoute(context: NodeContext, next: Http1Handler): Http1
   return (request, response) => {
     if (request.method !== 'GET' || request.url !== PATH) return next(request, response);
     request.resume();
-    sendBody(response, 200, 'application/json', JSON.stringify(ownPage(context)));
+    sendBody(response, 200, 'application/json', JSON.stringify(localReport(context)));
   };
 }
 
@@ -30,14 +30,14 @@ export async function surveyMembers(
   const { opened, addresses, peerTls: tls } = context;
   const query = async (id: bigint, url: string): Promise<MemberSurvey> => {
     const { body } = await requestPeer(url, { path: PATH, timeoutMs: TIMEOUT_MS, tls, addresses });
-    const page = JSON.parse(body) as ReturnType<typeof ownPage>;
+    const page = JSON.parse(body) as ReturnType<typeof localReport>;
     if (page.id !== hexId(id)) throw new Error(`${url} leads to another member`);
     return { id, aheadMs: page.nowMs - Date.now(), serials: [...page.serials] };
   };
   const members = opened.machine.members.filter(({ id }) => ids.includes(id));
   const results = members.map(async ({ id, peerURLs }) =>
     id === opened.memberId
-      ? { id, aheadMs: 0, serials: ownPage(context).serials }
+      ? { id, aheadMs: 0, serials: localReport(context).serials }
       : Promise.any(peerURLs.map((url) => query(id, url))).catch(() => []),
   );
   return (await Promise.all(results)).flat();

@@ -69,7 +69,7 @@ function checkUnused(api: ApiContext, serials: readonly string[], reports: Repor
   return null;
 }
 
-/** The caller may share this member's clock. A minority that is behind has issued nothing that is missed. */
+/** The caller may share this member's clock. Certificates from a clock that is behind are still revoked. */
 function checkClocks(api: ApiContext, reports: Reports): string | null {
   const agreeing = reports.filter(({ aheadMs }) => Math.abs(aheadMs) <= SKEW_MS_MAX);
   const isConfirmed = isQuorum(api, agreeing);

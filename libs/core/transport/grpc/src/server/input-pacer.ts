@@ -33,10 +33,11 @@ const BEHIND_MS = 300;
 const FAILED_CALLS_MIN = 3;
 /** Neither does a long wait, if the connection has fewer recent calls. */
 const BUSY_CALLS = 5;
-/** Without failed calls, a wait is long from this time. */
+/** Input that is unread for this long suspends a busy connection, even if no call has failed. */
 const UNREAD_MS_MAX = 1_000;
-/** In one read. */
+/** A read that contains this many calls indicates a flood. */
 const FLOOD_CALLS = 256;
+/** The most that one iteration adds to `#runningMs`. */
 const ITERATION_MS_MAX = 300;
 const POLL_MS = 10;
 

@@ -37,7 +37,7 @@ export interface Suspendable {
 
 interface Pending {
   readonly sinceMs: number;
-  /** When the connection resumed. These calls may be waiting for a lock. */
+  /** The calls that were already open when the connection resumed, such as those waiting for a lock. */
   readonly unanswered: number;
   /** Null until the client has sent something. */
   checkedMs: number | null;
