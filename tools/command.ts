@@ -96,6 +96,23 @@ export function exitAfter(work: Promise<void>, usageCode = 2): void {
   );
 }
 
+/** Runs the command that the first argument of the process names, and then exits. */
+export function runSubcommand(prefix: string, commands: Readonly<Record<string, Command>>): void {
+  const rows = Object.entries(commands).map(
+    ([name, { summary }]) => `  ${name.padEnd(12)}${summary}`,
+  );
+  const usage = `Usage: ${prefix} COMMAND [FLAGS]\n\n${rows.join('\n')}\n\nCOMMAND --help lists its flags.`;
+  const main = async ([name = '--help', ...args]: string[]): Promise<void> => {
+    if (name === '--help' || name === '-h') console.log(usage);
+    else if (Object.hasOwn(commands, name)) await commands[name]!.run(`${prefix} ${name}`, args);
+    else throw new UsageError(`unknown command ${name}\n${usage}`);
+  };
+  // Exit handlers kill the servers and remove their data.
+  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(130));
+  process.stdout.on('error', () => process.exit());
+  exitAfter(main(process.argv.slice(2)));
+}
+
 /** Prints a line of progress after the elapsed time. */
 export function log(line: string): void {
   console.log(`${process.uptime().toFixed(0).padStart(4)} s  ${line}`);

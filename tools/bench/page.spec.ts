@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { CONTROL_PLANE } from '../control-plane/report.js';
+import { CONTROL_PLANE } from './control-plane/report.js';
 import { ROOT } from '../workspace/files.js';
 import { FAILOVER } from './failover/report.js';
 import { HOSTS } from './hosts/report.js';

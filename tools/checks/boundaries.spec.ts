@@ -51,14 +51,17 @@ test.each([
   expect(checkBoundaries(workspace.root)).toEqual([expect.stringContaining(problem)]);
 });
 
-test.each(['optional', 'client'])('no core package may depend on a package in libs/%s', (part) => {
-  const workspace = new TestWorkspace();
-  workspace.addPackage(`libs/${part}/a`, { '@conclave/raft': '*' });
-  workspace.addPackage('libs/core/node', { '@conclave/a': '*' });
-  expect(checkBoundaries(workspace.root)).toEqual([
-    'libs/core/node/package.json: @conclave/a is not part of the core, but this package is',
-  ]);
-});
+test.each(['gateway', 'discovery', 'optional', 'client'])(
+  'no core package may depend on a package in libs/%s',
+  (part) => {
+    const workspace = new TestWorkspace();
+    workspace.addPackage(`libs/${part}/a`, { '@conclave/raft': '*' });
+    workspace.addPackage('libs/core/node', { '@conclave/a': '*' });
+    expect(checkBoundaries(workspace.root)).toEqual([
+      'libs/core/node/package.json: @conclave/a is not part of the core, but this package is',
+    ]);
+  },
+);
 
 test("only one file of the member's program may import an optional package", () => {
   const workspace = new TestWorkspace();

@@ -28,7 +28,7 @@ import { findCycles } from './cycles.js';
 /** Its table of dependencies gives the reason for each third-party package. */
 const ARCHITECTURE_PAGE = 'docs/internals/architecture.md';
 
-/** The only file of the core that may import optional and client packages. */
+/** The only file of the core that may import packages outside the core. */
 const ASSEMBLY_FILE = 'apps/node/src/features.ts';
 
 /** The layer of `conclavectl` below its subcommands. */

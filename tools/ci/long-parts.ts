@@ -215,7 +215,7 @@ export const LONG_PARTS: readonly Part[] = [
     needsTestPrograms: false,
     run(pipeline) {
       build(pipeline);
-      runCommands(pipeline, 'npm run -s bench -- soak');
+      runCommands(pipeline, 'npm run -s soak -- kubernetes');
     },
   },
   {
@@ -223,7 +223,7 @@ export const LONG_PARTS: readonly Part[] = [
     summary: '100,000 short-lived clients, after which no resource may still be growing',
     run(pipeline) {
       build(pipeline);
-      runCommands(pipeline, 'npm run -s bench -- churn');
+      runCommands(pipeline, 'npm run -s soak -- churn');
     },
   },
   {

@@ -16,7 +16,7 @@ export const CORE_LAYERS = [
 ];
 
 /** The other folders of `libs`, and `apps`. */
-export const OUTER_LAYERS = ['optional', 'client', 'test-support', 'apps'];
+export const OUTER_LAYERS = ['gateway', 'discovery', 'optional', 'client', 'test-support', 'apps'];
 
 /** Packages in these layers always have the tag `pure`. Others can add it in their package.json. */
 const PURE_LAYERS = ['base', 'protocol', 'raft', 'state', 'server'];

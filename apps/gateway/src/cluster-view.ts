@@ -13,7 +13,7 @@ import {
   type MethodDescriptor,
   StatusResponse,
 } from '@conclave/wire';
-import type { Router } from '@conclave/router';
+import type { Router } from '@conclave/gateway';
 import { MaintenanceService } from '@conclave/sdk';
 
 const POLL_INTERVAL_MS = 2_000;

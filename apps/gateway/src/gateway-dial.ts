@@ -1,7 +1,7 @@
 /** Connects a gateway to members, and reconnects when a link closes. */
 import { randomBytes } from 'node:crypto';
 import { BUSIEST_CLIENT_METRIC, type Clock } from '@conclave/base';
-import type { Dial } from '@conclave/router';
+import type { Dial } from '@conclave/gateway';
 import type { Hello, MembersFrame } from '@conclave/wire';
 import { MuxClient, type MuxClientEvents } from '@conclave/call-mux';
 import {

@@ -13,7 +13,7 @@ import {
   type PollLoop,
   type Pollable,
 } from '@conclave/base';
-import { GatewayCore, type RouterOptions, gatewayOptions } from '@conclave/router';
+import { GatewayCore, type RouterOptions, gatewayOptions } from '@conclave/gateway';
 import { MemberFinder } from '@conclave/discovery';
 import { ClientEndpoints } from '@conclave/client-endpoints';
 import { Feed } from '@conclave/feed';

@@ -81,7 +81,7 @@ export const MEMBERSHIP: Mutant[] = [
     what: 'a gateway returns an older revision than before',
     limit: 30,
     draw: small(GATEWAYS),
-    file: 'libs/optional/router/src/members/revision-floor.ts',
+    file: 'libs/gateway/src/members/revision-floor.ts',
     find: 'get revision(): number {\n    return this.#revision;',
     replace: 'get revision(): number {\n    return 0;',
   },

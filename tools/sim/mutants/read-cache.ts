@@ -1,7 +1,7 @@
 /** Level 2 mutants: the gateway's read cache. */
 import type { Mutant } from './mutant.js';
 
-const CACHE = 'libs/optional/router/src/cache';
+const CACHE = 'libs/gateway/src/cache';
 
 /** Many clients use few keys, at members and at a gateway whose responses have widely varying latency. */
 const draw = {

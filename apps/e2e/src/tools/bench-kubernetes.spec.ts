@@ -13,16 +13,9 @@ describe('bench with the Kubernetes workload', () => {
   beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'bench-kubernetes-'))));
   afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-  async function bench(flags: string) {
+  async function runTool(file: string, flags: string) {
     const json = join(directory, 'results.json');
-    const args = [
-      ...tool('bench/main.ts'),
-      ...flags.split(' '),
-      '--dir',
-      directory,
-      '--json',
-      json,
-    ];
+    const args = [...tool(file), ...flags.split(' '), '--dir', directory, '--json', json];
     const result = await run(process.execPath, args, { timeoutMs: TIMEOUT_MS });
     expect(result).toMatchObject({ code: 0, stderr: '' });
     expect(readdirSync(directory)).toEqual(['results.json']);
@@ -33,7 +26,8 @@ describe('bench with the Kubernetes workload', () => {
     'measures the selected phases on one fill and saves them',
     async () => {
       const phases = ['list', 'page', 'hash', 'backup', 'mix', 'restart'];
-      const { stdout, saved } = await bench(
+      const { stdout, saved } = await runTool(
+        'bench/main.ts',
         `kubernetes ${SMALL} --rounds 1 --seconds 0.5 --mix-rate 200 --phases ${phases.join()}`,
       );
       expect(Object.keys(saved.scenarios)).toEqual(
@@ -47,7 +41,10 @@ describe('bench with the Kubernetes workload', () => {
   exhaustiveOnly(it)(
     'passes a soak test with both kinds of kill and a replacement',
     async () => {
-      const { stdout } = await bench(`soak ${SMALL} --minutes 0.02 --rate 50 --down-seconds 0.1`);
+      const { stdout } = await runTool(
+        'system-tests/soak/main.ts',
+        `kubernetes ${SMALL} --minutes 0.02 --rate 50 --down-seconds 0.1`,
+      );
       expect(stdout).toContain('faults: leader kill 1, replacement 1, follower kill 1');
       expect(stdout).toMatch(/\nPASSED\n$/);
     },

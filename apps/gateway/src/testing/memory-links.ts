@@ -1,7 +1,7 @@
 /** A production gateway, and links between members, on the virtual time of an in-memory cluster. */
 import { type CallHandler, NO_PROBE, Random, peerAt } from '@conclave/base';
 import { MuxClient, type MuxClientEvents, MuxServer } from '@conclave/call-mux';
-import { type DialOwner, GatewayCore, gatewayOptions } from '@conclave/router';
+import { type DialOwner, GatewayCore, gatewayOptions } from '@conclave/gateway';
 import type { MembersFrame } from '@conclave/wire';
 import {
   FakeEventLoop,

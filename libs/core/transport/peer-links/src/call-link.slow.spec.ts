@@ -12,7 +12,7 @@ import {
 } from '@conclave/base';
 import type { MuxClient } from '@conclave/call-mux';
 import { validateHello } from '@conclave/member';
-import type { DialHandle } from '@conclave/router';
+import type { DialHandle } from '@conclave/gateway';
 import { until } from '@conclave/testkit/until';
 import type { MembersFrame } from '@conclave/wire';
 import { gatewayDial } from '../../../../../apps/gateway/src/gateway-dial.js';

@@ -4,7 +4,7 @@
  * reports.
  */
 import type { MuxClientEvents } from '@conclave/call-mux';
-import type { DialOwner, DialHandle, LinkOwner } from '@conclave/router';
+import type { DialOwner, DialHandle, LinkOwner } from '@conclave/gateway';
 import { CallLink, type LinkContext } from '../network/call-link.js';
 import type { PeerMember } from '../network/peer-network.js';
 import type { Host } from './host.js';

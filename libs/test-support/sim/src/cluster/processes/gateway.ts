@@ -7,7 +7,7 @@ import {
   Status,
   rejectCall,
 } from '@conclave/base';
-import { GatewayCore, gatewayOptions } from '@conclave/router';
+import { GatewayCore, gatewayOptions } from '@conclave/gateway';
 import type { PeerMember } from '../network/peer-network.js';
 import { type DialContext, SimDial } from './gateway-dial.js';
 import { Host, type HostPorts } from './host.js';

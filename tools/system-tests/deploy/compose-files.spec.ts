@@ -1,0 +1,49 @@
+import { parse } from 'yaml';
+import { ROOT, readText } from '../../workspace/files.js';
+
+const servicesOf = (file: string) => parse(readText(ROOT, file), { merge: true }).services;
+
+test.each(['deploy/compose/base.yml', 'deploy/three-hosts/compose.yml'])(
+  'in %s, conclavectl cannot save a file in a common directory that vanishes',
+  (file) => {
+    const { read_only, tmpfs, entrypoint, environment } = servicesOf(file).conclavectl;
+    expect(read_only).toBe(true);
+    expect(tmpfs.filter((one: string) => !one.endsWith(':ro'))).toEqual([
+      `${environment.TMPDIR}:mode=1777`,
+    ]);
+    expect([...tmpfs, ...entrypoint].join()).toMatch(/\/data:ro|\/data is removed/);
+    expect(['/tmp', '/var/tmp']).not.toContain(environment.TMPDIR);
+  },
+);
+
+test('credentials are written only if setup accepts the name of the project', () => {
+  expect(servicesOf('deploy/secure.yml').credentials.depends_on).toEqual({
+    setup: { condition: 'service_completed_successfully' },
+  });
+});
+
+test.each(['deploy/secure.yml', 'deploy/three-hosts/compose.yml'])(
+  "in %s, a service that keeps running with the CA's key has no network",
+  (file) => {
+    const holders = Object.entries<{ restart?: string; volumes?: string[]; network_mode?: string }>(
+      servicesOf(file),
+    ).filter(
+      ([, { restart, volumes }]) => restart && volumes?.some((one) => /^(\.|authority):/.test(one)),
+    );
+    expect(holders.map(([name, service]) => [name, service.network_mode])).toEqual([
+      ['renewal', 'none'],
+    ]);
+  },
+);
+
+test('.env is the last file of variables, so the shell cannot override it', () => {
+  expect(servicesOf('docker-compose.yml').node1.env_file.at(-1).path).toBe('.env');
+});
+
+test.each(['deploy/compose/base.yml', 'deploy/three-hosts/compose.yml'])(
+  'in %s, a gateway may wait as long as a member may restore',
+  (file) => {
+    const { gateway, member } = servicesOf(file);
+    expect(gateway.healthcheck.start_period).toBe(member.healthcheck.start_period);
+  },
+);
