@@ -58,6 +58,15 @@ test('publishing a scenario again replaces only that scenario', () => {
   expect(page).toContain('| Put throughput, 1 client | 7/s |  |  |  |');
 });
 
+test('results of another version replace all scenarios and the label', () => {
+  const before = stored(ROOT, REPORT.name);
+  publish(REPORT, before, docs);
+  const scenarios = { 'put-1': [{ x: null, runs: { Conclave: [{ perSecond: 7 }] } }] };
+  publish(REPORT, { machine: { ...before.machine, conclave: '9.9.9' }, scenarios }, docs);
+  expect(stored(docs, REPORT.name).scenarios).toEqual(scenarios);
+  expect(fs.readFileSync(path.join(docs, PAGES[0]!), 'utf8')).toContain('Conclave 9.9.9 on');
+});
+
 test('a page without the marker is an error', () => {
   fs.writeFileSync(path.join(docs, PAGES[0]!), '# Benchmarks\n');
   expect(() => publish(REPORT, stored(docs, REPORT.name), docs)).toThrow('marker report');

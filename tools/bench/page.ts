@@ -10,6 +10,7 @@ import {
   type Results,
   ResultsFile,
   type Spread,
+  readComparable,
   readResults,
   writeResults,
 } from './results.js';
@@ -52,8 +53,11 @@ export function figuresText(figures: Figures): string {
 export const paragraphs = (...blocks: string[][]): string[] =>
   blocks.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])).slice(1);
 
-export function machineLine({ machine: { cpus, model, memoryGib, node } }: Results): string[] {
-  return [`Hardware: ${cpus} cores (${model}), ${memoryGib} GiB, Node ${node}.`];
+export function machineLine({ machine }: Pick<Results, 'machine'>): string[] {
+  const { cpus, model, memoryGib, node, conclave } = machine;
+  return [
+    `Conclave ${conclave} on Node.js ${node}, ${cpus} cores (${model}) and ${memoryGib} GiB.`,
+  ];
 }
 
 /** The lines between `<!-- MARKER: ... -->` and `<!-- end of MARKER -->` on a page. */
@@ -85,11 +89,17 @@ export function tablePublication<P extends Point>(
   };
 }
 
-/** Merges `measured` into the results that the manual stores, and rewrites its sections and plots. */
+/**
+ * Merges `measured` into the results that the manual stores, and rewrites its sections and plots. Results of
+ * another machine or version are deleted, because a table has one label.
+ */
 export function publish<P extends Point>(how: Publication<P>, measured: Results<P>, root: string) {
   const folder = path.resolve(ROOT, root, RESULTS_FOLDER);
   const stored = path.join(folder, `${how.name}.json`);
-  const scenarios = { ...readResults<P>(stored).scenarios, ...measured.scenarios };
+  const scenarios = {
+    ...readComparable<P>(stored, measured.machine).scenarios,
+    ...measured.scenarios,
+  };
   const results = { ...measured, scenarios };
   writeResults(stored, results);
   for (const [name, svg] of Object.entries(how.plots?.(results) ?? {})) {

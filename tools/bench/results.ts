@@ -7,6 +7,9 @@
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { ROOT, readJson } from '../workspace/files.js';
+import type { Manifest } from '../workspace/packages.js';
 
 /** The names of Conclave in the results, when accessed directly and through a gateway. */
 export const OURS = 'Conclave';
@@ -23,7 +26,8 @@ export interface Point {
 }
 
 export interface Results<P extends Point = Point> {
-  machine: { cpus: number; model: string; memoryGib: number; node: string };
+  /** The hardware, and the versions of Node.js and Conclave, of every scenario. */
+  machine: { cpus: number; model: string; memoryGib: number; node: string; conclave: string };
   scenarios: Record<string, P[]>;
 }
 
@@ -82,12 +86,22 @@ export function readResults<P extends Point>(file: string): Results<P> {
   return { machine: thisMachine(), scenarios: {} };
 }
 
+/** Like `readResults`, but omits the scenarios if they were measured on another machine or version. */
+export function readComparable<P extends Point>(
+  file: string,
+  machine: Results['machine'],
+): Results<P> {
+  const stored = readResults<P>(file);
+  return isDeepStrictEqual(stored.machine, machine) ? stored : { machine, scenarios: {} };
+}
+
 function thisMachine(): Results['machine'] {
   return {
     cpus: os.cpus().length,
     model: os.cpus()[0]?.model ?? 'unknown',
     memoryGib: Math.round(os.totalmem() / 2 ** 30),
     node: process.version.slice(1),
+    conclave: readJson<Manifest>(ROOT, 'package.json').version,
   };
 }
 
@@ -107,7 +121,7 @@ export class ResultsFile<P extends Point = Point> {
   readonly #measured = new Set<string>();
 
   constructor(readonly file: string) {
-    this.results = { ...readResults<P>(file), machine: thisMachine() };
+    this.results = readComparable<P>(file, thisMachine());
   }
 
   /**

@@ -6,7 +6,7 @@ import { REPORT, baselineTable } from './tables.js';
 const ETCD = 'etcd 3.10.0';
 const rates = (...all: number[]) => all.map((perSecond) => ({ perSecond }));
 const resultsOf = (scenario: string, runs: Point['runs']): Results => ({
-  machine: { cpus: 2, model: 'EPYC', memoryGib: 24, node: '20.1.0' },
+  machine: { cpus: 2, model: 'EPYC', memoryGib: 24, node: '20.1.0', conclave: '0.1.0' },
   scenarios: { [scenario]: [{ x: null, runs }] },
 });
 
