@@ -1,4 +1,4 @@
-# Runs each part of `.ci/run --long` in its own job. See docs/internals/testing.md.
+# Runs each search in its own job, and the parts of the gate that no search includes. See docs/internals/testing.md.
 name: Nightly
 
 on:
@@ -18,20 +18,16 @@ jobs:
       fail-fast: false
       matrix:
         part:
-          - exhaustive
-          - damage
-          - random-tests
-          - source-archive
-          - compatibility
-          - older-etcd
-          - older-nats
-          - fuzz
-          - mutants
-          - mutation-score
-          - simulations
-          - extreme
-          - soak
-          - churn
+          - --search simulations
+          - --search random-tests
+          - --search extreme
+          - --search soak
+          - --search exhaustive
+          - --search older-peers
+          - --search mutants
+          - --search source-archive
+          - --gate unit e2e
+          - --gate compatibility
     # The same environment as in ci.yml, except that the fault small-fs may mount a file system.
     container:
       image: node:20-bookworm
@@ -52,7 +48,7 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - run: .ci/run --long --no-skip ${{ matrix.part }}
+      - run: .ci/run --no-skip ${{ matrix.part }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
@@ -64,12 +60,17 @@ jobs:
   host:
     name: ${{ matrix.part }}
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 300
     strategy:
       fail-fast: false
       matrix:
         part:
-          [power-cuts, systemd, compose, compose-guide, compose-hosts, helm, kubeadm, linux-release]
+          - --search power-cuts
+          - --search compose
+          - --search helm
+          - --search kubeadm
+          - --search linux-release
+          - --gate systemd
     env:
       DOCKER_HOST: unix:///var/run/docker.sock
       HELM_TEST_FLAGS: --kubeconfig /tmp/kubeconfig --image conclave:test --set image.pullPolicy=Never
@@ -87,12 +88,12 @@ jobs:
           go-version: stable
           cache: false
       - uses: mamba-org/setup-micromamba@v2
-      - if: matrix.part == 'helm'
+      - if: matrix.part == '--search helm'
         run: |
           kind create cluster --kubeconfig /tmp/kubeconfig
           docker build -t conclave:test .
           kind load docker-image conclave:test
-      - if: matrix.part == 'compose'
+      - if: matrix.part == '--search compose'
         run: docker compose --profile observe pull --ignore-buildable
       - run: sudo git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - run: sudo -E env "PATH=$PATH" .ci/run --long --no-skip ${{ matrix.part }}
+      - run: sudo -E env "PATH=$PATH" .ci/run --no-skip ${{ matrix.part }}

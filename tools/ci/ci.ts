@@ -23,9 +23,9 @@ function installPrograms(pipeline: Pipeline): void {
 }
 
 async function main(selection: Selection, gate: GateRecord | null): Promise<void> {
-  const { omitted, isLong } = selection;
+  const { omitted, isSearch } = selection;
   const parts = selection.parts.filter(({ name }) => gate?.hasPassed(name) !== true);
-  chooseSeed(isLong, process.env);
+  chooseSeed(isSearch, process.env);
   Object.assign(process.env, { CI: 'true', REQUIRE_PREREQUISITES: '1', SLOW: '1' });
 
   // A cached result would not show that this run passed.
@@ -35,7 +35,7 @@ async function main(selection: Selection, gate: GateRecord | null): Promise<void
     const result = await pipeline.part(part.name, () => part.run(pipeline));
     gate?.add({ part: part.name, ...result });
   }
-  if (omitted.length > 0) pipeline.skip('long parts', omitted);
+  if (omitted.length > 0) pipeline.skip('searches', omitted);
   const { summary, exitCode } = pipeline.finish();
   console.log(summary);
   if (gate !== null) console.log(`\n${gate.format(GATE_PARTS.map(({ name }) => name))}`);

@@ -1,32 +1,79 @@
 /** The parts of `.ci/run --gate`, which one commit must pass before it is released. All seeds are fixed. */
-import { LONG_PARTS, runCommands, testPowerCuts } from './long-parts.js';
-import { PARTS, type Part, build } from './parts.js';
+import * as path from 'node:path';
+import { RECENT_RELEASES } from '../../apps/e2e/src/testing/process.js';
+import { temporaryFolder } from '../release/host.js';
+import { PARTS, type Part, build, runCommands, runFiles } from './parts.js';
+import type { Pipeline } from './pipeline.js';
+import { installContainerPackages, installFileSystemPackages } from './prerequisites.js';
+
+export const DOCKER = { DOCKER_HOST: 'a Docker engine, such as unix:///var/run/docker.sock' };
+export const KUBERNETES = {
+  HELM_TEST_FLAGS: 'a cluster and an image: "--context NAME --image NAME:TAG"',
+};
 
 const HELM_SCENARIOS = 'delete-pod,wipe,scale,upgrade,lost-quorum,restore-file';
 const STORM = 'npm run -s bench -- storm --multiples 2 --step-seconds 15';
 
-function longPart(name: string): Part {
-  const part = LONG_PARTS.find((one) => one.name === name);
-  if (part === undefined) throw new Error(`unknown long part "${name}"`);
-  return part;
+export function testDeployments(pipeline: Pipeline, ...flags: string[]): void {
+  runCommands(pipeline, ...flags.map((one) => `npm run -s deploy:test -- ${one}`));
 }
 
-function deployment(name: string, summary: string, flags: string): Part {
-  const line = `npm run -s deploy:test -- ${flags}`;
-  return { ...longPart(name), summary, run: (pipeline) => runCommands(pipeline, line) };
+export function testPowerCuts(pipeline: Pipeline, cuts: number): void {
+  pipeline.step('install the file system tools', installFileSystemPackages);
+  build(pipeline);
+  runCommands(
+    pipeline,
+    `CONCLAVE_E2E=1 POWER_CUTS=${cuts} unshare --mount npx jest --verbose chaos/power-cuts`,
+  );
+}
+
+/** The tests run in a network namespace that contains only their own hosts. */
+function testSystemd(pipeline: Pipeline): void {
+  const root = path.join(temporaryFolder(), 'debian');
+  const packages = 'systemd,libatomic1,openssl,openssh-client,openssh-server';
+  pipeline.step('install the container tools', installContainerPackages);
+  build(pipeline);
+  runCommands(
+    pipeline,
+    `mmdebstrap --variant=apt --include=${packages} bookworm ${root}`,
+    `CONCLAVE_E2E=1 SYSTEMD_ROOT=${root} unshare --net npx jest --verbose docs/production`,
+  );
 }
 
 export const GATE_PARTS: readonly Part[] = [
   ...PARTS,
-  longPart('compatibility'),
-  longPart('systemd'),
-  deployment('compose-guide', 'The upgrade and the Compose guide', '--guide --seed 1'),
-  deployment('compose-hosts', 'The upgrade and the three-host guide', '--hosts --seed 1'),
-  deployment(
-    'helm',
-    'The core scenarios of the Helm chart',
-    `--helm $HELM_TEST_FLAGS --profiles secure --scenarios ${HELM_SCENARIOS} --ignore-time-limits`,
-  ),
+  {
+    name: 'compatibility',
+    summary: 'The tests and the exported files of recent releases, against this build',
+    run(pipeline) {
+      runFiles(pipeline, ['apps/e2e/src/release/exported-files.spec.ts'], { ALL: '1' });
+      for (const release of RECENT_RELEASES) {
+        runCommands(pipeline, `npm run -s compatibility -- --release ${release}`);
+      }
+    },
+  },
+  {
+    name: 'systemd',
+    summary: 'The production and emergency pages on hosts that run systemd',
+    run: testSystemd,
+  },
+  {
+    name: 'compose',
+    summary: 'The upgrade and the Compose guides, on one host and on three',
+    variables: DOCKER,
+    run: (pipeline) => testDeployments(pipeline, '--guide --seed 1', '--hosts --seed 1'),
+  },
+  {
+    name: 'helm',
+    summary: 'The core scenarios of the Helm chart',
+    needsTestPrograms: false,
+    variables: KUBERNETES,
+    run: (pipeline) =>
+      testDeployments(
+        pipeline,
+        `--helm $HELM_TEST_FLAGS --profiles secure --scenarios ${HELM_SCENARIOS} --ignore-time-limits`,
+      ),
+  },
   {
     name: 'storms',
     summary: 'Storms at twice the capacity, which must cost no lease and cause no election',
@@ -39,5 +86,10 @@ export const GATE_PARTS: readonly Part[] = [
       );
     },
   },
-  { ...longPart('power-cuts'), run: (pipeline) => testPowerCuts(pipeline, 3) },
+  {
+    name: 'power-cuts',
+    summary: 'A few power cuts and write errors on ext4 and XFS',
+    needsTestPrograms: false,
+    run: (pipeline) => testPowerCuts(pipeline, 3),
+  },
 ];

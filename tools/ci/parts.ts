@@ -1,5 +1,4 @@
-/** The parts of `.ci/run`. Each can run alone, and must take at most 12 minutes on two cores. */
-import * as fs from 'node:fs';
+/** The parts of `.ci/run`. Each can run alone, and together they must take less than 30 minutes on two cores. */
 import * as path from 'node:path';
 import { ROOT } from '../workspace/files.js';
 import {
@@ -24,10 +23,6 @@ export interface Part {
 }
 
 const E2E = 'apps/e2e/src';
-
-/** The folders of two end-to-end parts. The third part has all other folders. */
-const CLIENT_FOLDERS = ['api', 'auth', 'bad-input', 'cli', 'feed', 'gateway', 'sdk', 'tls', 'v2'];
-const RECOVERY_FOLDERS = ['backup', 'chaos', 'cluster', 'discovery', 'membership', 'migration'];
 
 /** Tests of code that depends on the runtime's version. */
 export const RUNTIME_UNIT_TESTS = [
@@ -70,6 +65,11 @@ export function build(pipeline: Pipeline): void {
   pipeline.once('build', () => pipeline.shell(line, env));
 }
 
+export function runCommands(pipeline: Pipeline, ...lines: string[]): void {
+  const env = useNode(pipeline, SHIPPED_NODE);
+  for (const line of lines) pipeline.command(line, env);
+}
+
 export function runEndToEnd(
   pipeline: Pipeline,
   major: number,
@@ -99,20 +99,6 @@ export function runUnitTests(
   }
 }
 
-function endToEndPart(name: string, folders: readonly string[]): Part {
-  const patterns = folders.map((folder) => `${E2E}/${folder}/`);
-  return {
-    name,
-    summary: `End-to-end tests on Node.js ${SHIPPED_NODE}: ${folders.join(', ')}`,
-    run: (pipeline) => runEndToEnd(pipeline, SHIPPED_NODE, patterns),
-  };
-}
-
-function otherFolders(): string[] {
-  const assigned = [...CLIENT_FOLDERS, ...RECOVERY_FOLDERS];
-  return fs.readdirSync(path.join(ROOT, E2E)).filter((folder) => !assigned.includes(folder));
-}
-
 /** Runs test files as their parts do. */
 export function runFiles(
   pipeline: Pipeline,
@@ -126,12 +112,12 @@ export function runFiles(
   if (endToEnd.length > 0) runEndToEnd(pipeline, SHIPPED_NODE, endToEnd, variables);
 }
 
-/** `isLong` adds the exhaustive cases of the files. */
-export function filesPart(files: readonly string[], isLong: boolean): Part {
+/** `isSearch` adds the exhaustive cases of the files. */
+export function filesPart(files: readonly string[], isSearch: boolean): Part {
   return {
     name: 'files',
     summary: 'The given test files',
-    run: (pipeline) => runFiles(pipeline, files, isLong ? { ALL: '1' } : {}),
+    run: (pipeline) => runFiles(pipeline, files, isSearch ? { ALL: '1' } : {}),
   };
 }
 
@@ -180,12 +166,14 @@ export const PARTS: readonly Part[] = [
   },
   {
     name: 'saved-seeds',
-    summary: 'The tests that once failed in a long run, each with its seed',
+    summary: 'The tests that once failed in a search, each with its seed',
     run: runSavedSeeds,
   },
-  endToEndPart('e2e-clients', CLIENT_FOLDERS),
-  endToEndPart('e2e-recovery', RECOVERY_FOLDERS),
-  endToEndPart('e2e-other', otherFolders()),
+  {
+    name: 'e2e',
+    summary: `The end-to-end tests, on Node.js ${SHIPPED_NODE}`,
+    run: (pipeline) => runEndToEnd(pipeline, SHIPPED_NODE, [`${E2E}/`]),
+  },
   {
     name: 'node-versions',
     summary: 'The tests that depend on the runtime, on the other supported Node.js versions',

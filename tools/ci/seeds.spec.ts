@@ -2,7 +2,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { TestWorkspace } from '../testing/workspace.js';
 import { ROOT, listFiles, readText } from '../workspace/files.js';
-import { LONG_PARTS, randomFiles } from './long-parts.js';
+import { SEARCHES, randomFiles } from './searches.js';
 import { PARTS, type Part } from './parts.js';
 import { Pipeline } from './pipeline.js';
 import { FAILURES_FOLDER, chooseSeed } from './seeds.js';
@@ -22,6 +22,9 @@ async function runPart(parts: readonly Part[], name: string, root: string, faili
   jest.spyOn(pipeline, 'once').mockReturnValue();
   const runs = jest.spyOn(pipeline, 'jest').mockReturnValue(failing);
   const commands = jest.spyOn(pipeline, 'command').mockReturnValue(false);
+  // Any stage uses up the time of a search.
+  const stages = (): number => runs.mock.calls.length + commands.mock.calls.length;
+  jest.spyOn(Date, 'now').mockImplementation(() => stages() * 86_400_000);
   await parts.find((part) => part.name === name)?.run(pipeline);
   return { runs: runs.mock.calls.map(([, run]) => run), commands: commands.mock.calls };
 }
@@ -32,7 +35,7 @@ test('a regular run has no fresh seed, even if the caller has set one', () => {
   expect(env).toEqual({});
 });
 
-test('a long run prints its seed, which is new unless the caller has set one', () => {
+test('a search prints its seed, which is new unless the caller has set one', () => {
   const seeds = Array.from({ length: 5 }, () => {
     const env: NodeJS.ProcessEnv = {};
     chooseSeed(true, env);
@@ -44,12 +47,12 @@ test('a long run prints its seed, which is new unless the caller has set one', (
   expect(console.log).toHaveBeenLastCalledWith('FRESH_SEED=7');
 });
 
-test('the failures of a long run are repeated by a regular run once they are copied', async () => {
+test('the failures of a search are repeated by a regular run once they are copied', async () => {
   const { root } = new TestWorkspace();
   process.env['FRESH_SEED'] = '7';
-  await runPart(LONG_PARTS, 'exhaustive', root, [UNIT_FILE]);
-  await runPart(LONG_PARTS, 'random-tests', root, [END_TO_END_FILE]);
-  await runPart(LONG_PARTS, 'extreme', root);
+  await runPart(SEARCHES, 'exhaustive', root, [UNIT_FILE]);
+  await runPart(SEARCHES, 'random-tests', root, [END_TO_END_FILE]);
+  await runPart(SEARCHES, 'extreme', root);
   chooseSeed(false, process.env);
   expect(await runPart(PARTS, 'saved-seeds', root)).toEqual({ runs: [], commands: [] });
 
@@ -65,18 +68,18 @@ test('the failures of a long run are repeated by a regular run once they are cop
   expect(listFiles(root, FAILURES_FOLDER)).toEqual([]);
 });
 
-test('the long run finds the random tests', () => {
+test('the search finds the random tests', () => {
   expect(randomFiles()).toContain('apps/e2e/src/api/store-differential.spec.ts');
   expect(randomFiles()).toContain('libs/core/transport/grpc/src/server/differential.slow.spec.ts');
 });
 
-test('the regular simulations use no fresh seeds, and the long ones do', async () => {
+test('the regular simulations use no fresh seeds, and those of the search do', async () => {
   const pipeline = new Pipeline(ROOT, []);
   jest.spyOn(pipeline, 'once').mockReturnValue();
   const pairs = jest.spyOn(pipeline, 'commandsInPairs').mockResolvedValue();
   await PARTS.find(({ name }) => name === 'simulation')?.run(pipeline);
   expect(pairs.mock.calls[0]?.[0].join()).toMatch(/^(?!.*--fresh).*--seeds/);
-  expect((await runPart(LONG_PARTS, 'simulations', ROOT)).commands[0]?.[0]).toContain('--fresh');
+  expect((await runPart(SEARCHES, 'simulations', ROOT)).commands[0]?.[0]).toContain('--fresh');
 });
 
 test('no test takes its seed from the clock or from the system', () => {

@@ -1,6 +1,6 @@
 /**
  * The seeds of random tests. A regular run uses fixed seeds and saved failures, so the same behavior
- * always gets the same result. A long run searches with `FRESH_SEED`, and saves what fails.
+ * always gets the same result. A search uses `FRESH_SEED`, and saves what fails.
  */
 import { randomInt } from 'node:crypto';
 import * as path from 'node:path';
@@ -19,9 +19,9 @@ export function drawFreshSeed(): number {
   return randomInt(2, 1_000_000);
 }
 
-/** Sets `FRESH_SEED` for a long run, unless it is set already, and removes it for a regular run. */
-export function chooseSeed(isLong: boolean, env: NodeJS.ProcessEnv): void {
-  if (!isLong) return void delete env['FRESH_SEED'];
+/** Sets `FRESH_SEED` for a search, unless it is set already, and removes it for a regular run. */
+export function chooseSeed(isSearch: boolean, env: NodeJS.ProcessEnv): void {
+  if (!isSearch) return void delete env['FRESH_SEED'];
   env['FRESH_SEED'] ||= String(drawFreshSeed());
   console.log(`FRESH_SEED=${env['FRESH_SEED']}`);
 }

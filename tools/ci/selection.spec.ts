@@ -1,10 +1,10 @@
 import { parse } from 'yaml';
 import { TestWorkspace } from '../testing/workspace.js';
 import { ROOT, listFiles, readJson, readText } from '../workspace/files.js';
-import { LONG_PARTS, exhaustiveFiles } from './long-parts.js';
 import { OLDEST_NODE, SHIPPED_NODE, SMOKE_TESTED_NODES } from './node-versions.js';
-import { OLDEST_NODE_E2E_TESTS, PARTS, RUNTIME_UNIT_TESTS } from './parts.js';
+import { OLDEST_NODE_E2E_TESTS, RUNTIME_UNIT_TESTS } from './parts.js';
 import { Pipeline } from './pipeline.js';
+import { SEARCHES, exhaustiveFiles, searchFor } from './searches.js';
 import { selectParts } from './selection.js';
 
 const SPECS = ['libs', 'apps']
@@ -18,7 +18,7 @@ const names = (...args: string[]) => selectParts(args, {})?.parts.map(({ name })
 
 test('selects parts and files by name, and rejects an unknown one', () => {
   expect(names('simulation', 'tools/ci/selection.spec.ts')).toEqual(['simulation', 'files']);
-  expect(names('--long', 'soak')).toEqual(['soak']);
+  expect(names('--search', 'soak')).toEqual(['soak']);
   expect(() => names('soak')).toThrow('unknown part "soak"');
   expect(() => names('none.spec.ts')).toThrow('none.spec.ts does not exist');
 });
@@ -32,9 +32,9 @@ test('the gate includes the regular parts, and fails a part that cannot run', as
   });
 });
 
-test('a complete regular run lists the long parts as skipped', () => {
-  expect(selectParts([])?.omitted).toContain('.ci/run --long mutants');
-  expect(selectParts(['--long'])?.omitted).toEqual([]);
+test('a complete regular run lists the searches as skipped', () => {
+  expect(selectParts([])?.omitted).toContain('.ci/run --search mutants');
+  expect(selectParts(['--search'])?.omitted).toEqual([]);
 });
 
 test.each([
@@ -42,19 +42,18 @@ test.each([
   [['--no-skip'], /failed: compose: set DOCKER_HOST to [^]*\n0 passed, 1 failed, 0 skipped$/],
 ])('a part that cannot run reports the reason (flags: %j)', async (flags, expected) => {
   const pipeline = new Pipeline(new TestWorkspace().root, []);
-  await selectParts(['--long', 'compose', ...flags], {})?.parts[0]?.run(pipeline);
+  await selectParts(['--search', 'compose', ...flags], {})?.parts[0]?.run(pipeline);
   expect(pipeline.finish().summary).toMatch(expected);
 });
 
-test('every end-to-end test file is in exactly one part', async () => {
-  const pipeline = new Pipeline(ROOT, []);
-  jest.spyOn(pipeline, 'once').mockReturnValue();
-  const runs = jest.spyOn(pipeline, 'jest').mockReturnValue([]);
-  for (const part of PARTS) if (part.name.startsWith('e2e-')) await part.run(pipeline);
-  const patterns = runs.mock.calls.flatMap(([, { args }]) => args);
-  const files = SPECS.filter((file) => file.startsWith('apps/e2e/'));
-  const selected = patterns.flatMap((pattern) => files.filter((file) => file.includes(pattern)));
-  expect(selected.sort()).toEqual(files.sort());
+test('a search takes new seeds until its time is spent, and restores the first', () => {
+  process.env['FRESH_SEED'] = '7';
+  jest.spyOn(console, 'log').mockReturnValue();
+  const seeds: unknown[] = [];
+  jest.spyOn(Date, 'now').mockImplementation(() => seeds.length * 25 * 60_000);
+  searchFor(60, () => seeds.push(process.env['FRESH_SEED']));
+  expect(seeds).toEqual(['7', '8', '9']);
+  expect(process.env['FRESH_SEED']).toBe('7');
 });
 
 test.each([...RUNTIME_UNIT_TESTS, ...OLDEST_NODE_E2E_TESTS])('%s matches a file', (pattern) => {
@@ -65,11 +64,12 @@ test('the exhaustive part finds the tests that run a sample', () => {
   expect(exhaustiveFiles()).toContainEqual(expect.stringContaining('crash-points'));
 });
 
-test('the nightly workflow runs every long part', () => {
+test('the nightly workflow runs every search', () => {
   type Workflow = { jobs: Record<string, { strategy: { matrix: { part: string[] } } }> };
   const { jobs } = parse(readText(ROOT, '.github/workflows/nightly.yml')) as Workflow;
   const parts = Object.values(jobs).flatMap(({ strategy }) => strategy.matrix.part);
-  expect(parts).toEqual(LONG_PARTS.map(({ name }) => name));
+  const searches = parts.filter((part) => part.startsWith('--search '));
+  expect(searches).toEqual(SEARCHES.map(({ name }) => `--search ${name}`));
 });
 
 test('engines names exactly the Node.js versions that CI tests', () => {

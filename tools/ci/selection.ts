@@ -4,47 +4,48 @@ import * as path from 'node:path';
 import { UsageError } from '../command.js';
 import { ROOT } from '../workspace/files.js';
 import { GATE_PARTS } from './gate.js';
-import { LONG_PARTS } from './long-parts.js';
 import { PARTS, type Part, filesPart } from './parts.js';
+import { SEARCHES } from './searches.js';
 
 export interface Selection {
   readonly parts: readonly Part[];
-  readonly isLong: boolean;
+  readonly isSearch: boolean;
   readonly isGate: boolean;
-  /** The long parts that a complete regular run lists as skipped. */
+  /** The searches that a complete regular run lists as skipped. */
   readonly omitted: readonly string[];
 }
 
-const FLAGS = ['--gate', '--long', '--no-skip', '--help'];
+const FLAGS = ['--gate', '--search', '--no-skip', '--help'];
 
 /** Returns null for `--help`. */
 export function selectParts(args: readonly string[], env = process.env): Selection | null {
   if (args.includes('--help')) return null;
-  const isLong = args.includes('--long');
+  const isSearch = args.includes('--search');
   const isGate = args.includes('--gate');
   const words = args.filter((arg) => !FLAGS.includes(arg));
   const files = words.filter((word) => word.endsWith('.spec.ts'));
   const missingFile = files.find((file) => !fs.existsSync(path.resolve(ROOT, file)));
   if (missingFile !== undefined) throw new UsageError(`${missingFile} does not exist`);
 
-  if (isGate && (isLong || files.length > 0))
+  if (isGate && (isSearch || files.length > 0))
     throw new UsageError('--gate accepts only its own parts');
-  const all = isLong ? LONG_PARTS : isGate ? GATE_PARTS : PARTS;
+  const all = isSearch ? SEARCHES : isGate ? GATE_PARTS : PARTS;
   const find = (name: string): Part => {
     const found = all.find((part) => part.name === name);
-    if (found === undefined) throw new UsageError(`unknown ${isLong ? 'long ' : ''}part "${name}"`);
+    if (found === undefined)
+      throw new UsageError(`unknown ${isSearch ? 'search' : 'part'} "${name}"`);
     return found;
   };
   const named = words.filter((word) => !files.includes(word)).map(find);
-  if (files.length > 0) named.push(filesPart(files, isLong));
+  if (files.length > 0) named.push(filesPart(files, isSearch));
   const isComplete = words.length === 0;
   const mustRun = isGate || args.includes('--no-skip');
   return {
     parts: (isComplete ? all : named).map((part) => orSkipped(part, env, mustRun)),
-    isLong,
+    isSearch,
     isGate,
     omitted:
-      isComplete && all === PARTS ? LONG_PARTS.map(({ name }) => `.ci/run --long ${name}`) : [],
+      isComplete && all === PARTS ? SEARCHES.map(({ name }) => `.ci/run --search ${name}`) : [],
   };
 }
 
@@ -67,7 +68,7 @@ export function usage(): string {
   const rows = (parts: readonly Part[]): string[] =>
     parts.map(({ name, summary }) => `  ${name.padEnd(16)}${summary}`);
   return [
-    'Usage: .ci/run [--gate | --long] [--no-skip] [PART | FILE.spec.ts]...',
+    'Usage: .ci/run [--gate | --search] [--no-skip] [PART | FILE.spec.ts]...',
     '',
     'Runs the given parts and test files, or else all parts. With --no-skip, a part that cannot',
     'run on this machine fails.',
@@ -78,7 +79,7 @@ export function usage(): string {
     'Further parts of --gate, which resumes on the same commit and skips no part:',
     ...rows(GATE_PARTS.slice(PARTS.length)),
     '',
-    'Parts of --long:',
-    ...rows(LONG_PARTS),
+    'Parts of --search:',
+    ...rows(SEARCHES),
   ].join('\n');
 }

@@ -1,4 +1,4 @@
-/** Cuts the power of disks with real file systems (`.ci/run --long power-cuts`). Member i uses disk i. */
+/** Cuts the power of disks with real file systems (`.ci/run --search power-cuts`). Member i uses disk i. */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';

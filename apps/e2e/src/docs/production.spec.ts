@@ -1,7 +1,7 @@
 /**
  * Follows the guides for production, discovery and gateways on three hosts, and then the emergency
  * procedures. Each test starts from the previous one's result, and each block is pasted twice. The hosts are
- * directories and processes, or with `SYSTEMD_ROOT`, containers that run systemd (`.ci/run --long systemd`).
+ * directories and processes, or with `SYSTEMD_ROOT`, containers that run systemd (`.ci/run --gate systemd`).
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * Selects the cases that are too slow for every change. They run only with ALL=1. `.ci/run --long` sets
+ * Selects the cases that are too slow for every change. They run only with ALL=1. `.ci/run --search` sets
  * the variable, and runs every test file that imports this module.
  */
 export const isExhaustive = process.env['ALL'] !== undefined;
