@@ -80,7 +80,6 @@ test('skipping the entry retains every earlier write, and a new member can join'
   const flags = ['--force-new-cluster', '--unsafe-skip-entry', id];
   cluster.startMember(member, flags);
   await healthy(member);
-  await until('the log is cut', () => member.process.output.includes('compacted Raft'), WAIT_MS);
   await member.process.stop('SIGKILL');
   expect(await failedStart(flags)).toMatch(/remove this flag/);
   cluster.startMember(member);

@@ -1,4 +1,7 @@
 import { assertDefined, decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { entryId } from '@conclave/statemachine';
+import { PutRequest, RequestField } from '@conclave/wire';
+import { proposal } from '../../../replica/src/member-proposal.js';
 import { type HostOptions, JoinCluster } from '../testing/join-cluster.js';
 import type { PeerReport } from './facts.js';
 import {
@@ -128,6 +131,71 @@ describe('continue', () => {
     expect(cluster.names).toEqual(['m1', 'm2', 'm3']);
     prepare(1, 'continue', { accepted: ['live-quorum', 'lost-writes'] });
     expect(started(1)).toBe('force');
+  });
+});
+
+describe('continue with --unsafe-skip-entry', () => {
+  let skipEntry: string;
+  const memberAt = (number: number) => assertDefined(cluster.host(number).member, 'it runs');
+  const keysAt = (number: number): number => memberAt(number).replica.machine.store.keyCount;
+  const untilServing = (): void =>
+    cluster.until(() => cluster.host(1).member?.readiness.isOpen === true);
+
+  /** The log is cut only after a flush. */
+  function startWithSlowFlush(): void {
+    start(1);
+    cluster.until(() => cluster.host(1).member !== null);
+    const { engine } = memberAt(1).replica;
+    const flush = engine.flush.bind(engine);
+    engine.flush = (done) => void cluster.clock.after(5_000, () => flush(done));
+  }
+
+  beforeEach(() => {
+    const { replica, opened } = memberAt(1);
+    for (const key of ['kept', 'skipped']) {
+      const put = PutRequest.encode(PutRequest.create({ key: encodeUtf8(key) }));
+      replica.propose(proposal(RequestField.PUT, put), 7_000, () => undefined);
+    }
+    cluster.until(() => keysAt(1) === 2);
+    const [entry] = opened.log.readSync(replica.appliedIndex, replica.appliedIndex + 1, 1);
+    skipEntry = entryId(assertDefined(entry, 'it is in the log'));
+    // The state is not flushed, so the next start applies the entries again.
+    for (const number of [2, 3]) cluster.wipe(number);
+    prepare(1, 'continue', { skipEntry });
+  });
+
+  it('serves only once a restart no longer applies the entry', () => {
+    startWithSlowFlush();
+    untilServing();
+    cluster.crash(1);
+    expect(started(1)).toBe('continue');
+    untilServing();
+    expect(keysAt(1)).toBe(1);
+  });
+
+  it('admits a waiting member only once the entry is no longer in the log', () => {
+    start(2);
+    startWithSlowFlush();
+    cluster.untilVoting(1, 2);
+    expect([keysAt(1), keysAt(2)]).toEqual([1, 1]);
+  });
+
+  it('can be repeated after a crash before the member serves', () => {
+    startWithSlowFlush();
+    prepare(1, 'continue', { skipEntry });
+    expect(started(1)).toBe('force');
+    untilServing();
+    expect(keysAt(1)).toBe(1);
+  });
+
+  it('advises withdrawing a request that is repeated after it has taken effect', () => {
+    start(1);
+    untilServing();
+    prepare(1, 'continue', { skipEntry });
+    expect(started(1)).toMatch(/no longer in the log; .*`conclavectl recover cancel`/);
+    cluster.crash(1);
+    cluster.host(1).request = null;
+    expect(started(1)).toBe('continue');
   });
 });
 

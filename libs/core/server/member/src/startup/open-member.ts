@@ -200,7 +200,7 @@ function reopen(
 function checkSkippedEntry(log: DurableLog, id: string, probe: Probe): string | null {
   const index = Number.parseInt(id, 10);
   if (index <= log.cut.index) {
-    return 'the entry is no longer in the log; if it was skipped, remove this flag and --force-new-cluster';
+    return 'the entry is no longer in the log; if it was skipped, remove this flag and --force-new-cluster, or run `conclavectl recover cancel`';
   }
   const [entry] = index <= log.lastIndex ? log.readSync(index, index + 1, 1) : [];
   if (entry === undefined || entryId(entry) !== id) {

@@ -244,9 +244,13 @@ export class JoinCluster {
     const disk = memoryStartupDisk(() => home, ports.scheduler, {
       joinRecord: host.store,
       request: { read: () => host.request, remove: () => void (host.request = null) },
-      open: (bootstrap, done) =>
-        openMember(home, bootstrap, options, { ...ports, v2: new V2Keys() }, (failure, opened) =>
-          done(opened ?? (failure as Error)),
+      open: (bootstrap, done, skipEntry = '') =>
+        openMember(
+          home,
+          bootstrap,
+          { ...options, skipEntry },
+          { ...ports, v2: new V2Keys() },
+          (failure, opened) => done(opened ?? (failure as Error)),
         ),
       // The backups of these tests are empty.
       restore: (identity, known, point, done) => {

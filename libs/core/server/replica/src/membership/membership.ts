@@ -100,12 +100,15 @@ export class Membership {
    * Publishes this member's name and client URLs through the log, once per start. When that entry is
    * applied, the member has caught up: it has a leader and a quorum, and has applied everything
    * that was committed before. Call this on every poll, because no client is served until then.
+   *
+   * It first waits until a skipped entry is cut from the log, because a restart or a new member would
+   * apply that entry. Automatic joining, too, uses only a leader that is published.
    */
   publish(nowMs: number, published: () => void): void {
-    const { options, replica, machine, clock, probe, fatal } = this.#context;
+    const { options, replica, machine, log, clock, probe, fatal } = this.#context;
     const self = replica.leaderId === 0n ? undefined : this.#self;
-    if (self === undefined) return;
-    const { standby = false } = options;
+    const { standby = false, skippedIndex = 0 } = options;
+    if (self === undefined || log.cut.index < skippedIndex) return;
     // A member that was published before the cluster had the feature is not a standby yet.
     const lacksRole =
       standby && self.isLearner && !self.isStandby && machine.feature >= Feature.STANDBY;
