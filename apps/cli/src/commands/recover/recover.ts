@@ -23,10 +23,12 @@ import {
 import type { StagedPoint } from '@conclave/migration';
 import { minimizeMemory } from '@conclave/process';
 import {
+  Feature,
   GAP_MODES,
   type GapMode,
   REUSED_REVISIONS_WARNING,
   UNFINALIZED_ADVICE,
+  lostHoldWarning,
   revisionBound,
 } from '@conclave/statemachine';
 import { RequestFiles } from '@conclave/storage';
@@ -264,7 +266,7 @@ class Recovery {
     if (this.#unaccepted(early).some(({ isNeedless }) => isNeedless))
       return this.#review(early, '') ?? 0;
     const file = path.join(scratch, 'staged.backup');
-    const { point, fingerprint, highestRevision, selection, predatesGaps } = await interruptible(
+    const { point, fingerprint, highestRevision, selection, feature } = await interruptible(
       (signal) =>
         withinContainerMemory(this.#call, EXIT_ERROR, () =>
           stageBackup(source, file, this.#call.err, signal),
@@ -280,8 +282,10 @@ class Recovery {
     });
     const names = this.#found.configured.map(({ name }) => name || 'an unnamed member').join(', ');
     const effect = `${this.#found.own === 'empty' ? '' : 'moves its data aside and '}restores ${label}${point.time && `, from ${point.time}`}`;
-    if (predatesGaps && revisionGap === 'on')
+    if (feature < Feature.REVISION_GAP && revisionGap === 'on')
       this.#call.out.print(`warning: ${REUSED_REVISIONS_WARNING}; ${UNFINALIZED_ADVICE}`);
+    const lostHold = lostHoldWarning(feature);
+    if (lostHold !== null) this.#call.out.print(`warning: ${lostHold}`);
     this.#warnAboutMembers(point.members ?? []);
     const code = this.#review(assessment, effect);
     if (code !== null) return code;

@@ -15,7 +15,7 @@ import {
 import type { ArchiveCopy } from '@conclave/diagnostics';
 import { openBackupFile } from '@conclave/migration';
 import { readSnapshotStatus } from '@conclave/migration/offline';
-import { Feature } from '@conclave/statemachine';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { replaceBackupChecksum } from '@conclave/storage';
 import { readArchiveSource, readReplayTarget } from '../../shared/flags/archive-flags.js';
 import type { Flags } from '../../shared/flags/parse-flags.js';
@@ -42,8 +42,8 @@ export interface StagedBackup {
   readonly point: ArchiveCopy;
   /** Distinguishes the states that have one revision. */
   readonly fingerprint: string;
-  /** The backup's feature number does not allow a revision gap. */
-  readonly predatesGaps: boolean;
+  /** The feature number with which the restored cluster starts. */
+  readonly feature: number;
   /** The highest revision on any timeline of a continuous backup, or 0. */
   readonly highestRevision: number;
   /** The arguments that select this point on another member. */
@@ -165,7 +165,7 @@ export function selectionOf(target: RestoreTarget, timeline: number): string | n
 async function describeBackup(
   file: string,
   err: Output,
-): Promise<Pick<StagedBackup, 'point' | 'fingerprint' | 'predatesGaps'>> {
+): Promise<Pick<StagedBackup, 'point' | 'fingerprint' | 'feature'>> {
   const bar = progressBar('verifying', err);
   try {
     (await openBackupFile({ file, skipHashCheck: false }, bar)).close();
@@ -193,8 +193,8 @@ async function describeBackup(
       'head' in status
         ? `index ${head.index}, hash ${status.end.hash ?? 0}`
         : `hash ${status.hash}`;
-    const predatesGaps = 'head' in status && status.head.feature < Feature.REVISION_GAP;
-    return { point, fingerprint, predatesGaps };
+    const feature = 'head' in status ? status.head.feature : FEATURE_SUPPORTED;
+    return { point, fingerprint, feature };
   } finally {
     bar.end();
   }

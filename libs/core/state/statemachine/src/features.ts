@@ -80,6 +80,19 @@ export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map([
   ],
 ]);
 
+/**
+ * Returns the warning for the restore of a backup with this feature number, or null if the restored cluster
+ * has nothing to finalize. Backup files do not record a hold, so it may apply even if there was none.
+ */
+export function lostHoldWarning(feature: number): string | null {
+  if (feature === 0 || feature >= FEATURE_SUPPORTED) return null;
+  return (
+    `the backup has feature number ${feature}, and a restore does not keep an upgrade hold, so the cluster ` +
+    'finalizes the upgrade after --auto-finalize-after. To keep a downgrade possible, run ' +
+    '`conclavectl upgrade hold` once the cluster has started'
+  );
+}
+
 /** Returns the error message for a build that is too old for the cluster. */
 export function featureTooLow(needed: number, supported: number): string {
   return (

@@ -14,6 +14,7 @@ export {
   FEATURE_SUPPORTED,
   Feature,
   featureTooLow,
+  lostHoldWarning,
   needsFinalization,
 } from './features.js';
 export {

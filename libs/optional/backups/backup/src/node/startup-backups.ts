@@ -32,7 +32,12 @@ import {
 } from '../restore/plan-restore.js';
 import { highestRevision } from '../restore/highest-revision.js';
 import { readLatestPoints } from '../restore/latest-point.js';
-import { type GapMode, REUSED_REVISIONS_WARNING, UNFINALIZED_ADVICE } from '@conclave/statemachine';
+import {
+  type GapMode,
+  REUSED_REVISIONS_WARNING,
+  UNFINALIZED_ADVICE,
+  lostHoldWarning,
+} from '@conclave/statemachine';
 import { type MemberDirectory, rejectBrokenLink } from '@conclave/storage';
 
 const PROGRESS_INTERVAL_MS = 10_000;
@@ -177,11 +182,17 @@ async function restoreMember(
   return withArchive(sourceOf(config, probe), async (archive) => {
     probe.log('info', 'restoring from a backup', { url: archive.url });
     const plan = await planPinnedRestore(archive, pinned);
-    const { member: restored, point } = await ArchiveState.restore(archive, plan, (state) =>
+    const {
+      member: restored,
+      point,
+      feature,
+    } = await ArchiveState.restore(archive, plan, (state) =>
       fillMember(home, state, cluster, progressLog(probe)),
     );
     const source = { timeline: point.timeline.number, time: new Date(point.timeMs).toISOString() };
     logRestored(probe, restored, revisionGap === 'on' && bumpRevision === 0, source);
+    const lostHold = lostHoldWarning(feature);
+    if (lostHold !== null) probe.log('warn', lostHold);
   });
 }
 
