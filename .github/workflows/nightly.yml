@@ -52,7 +52,7 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: failures-${{ matrix.part }}
+          name: failures ${{ matrix.part }}
           path: dist/failures
           if-no-files-found: ignore
 
