@@ -1,9 +1,10 @@
 /** Creates a member of a new cluster from a Conclave backup or an etcd snapshot. */
 import * as fs from 'node:fs';
 import type { Engine } from '@conclave/base';
-import type { BackupHeader } from '@conclave/snapshot';
+import { type BackupHeader, CONCLAVE_BUCKET, decodeConclaveRow } from '@conclave/snapshot';
 import {
   FEATURE_SUPPORTED,
+  RowKind,
   STATE_FORMAT,
   TIMELINE_META_KEY,
   survivesRestore,
@@ -26,6 +27,12 @@ import {
   createRestoredMember,
 } from './new-member.js';
 import { RowWriter, copyEtcdState } from './state-rows.js';
+
+const CONCLAVE_STATE: ReadonlyMap<number | undefined, string> = new Map([
+  [RowKind.REVOCATIONS, 'revoked certificates'],
+  [RowKind.V2_NODE, 'v2 keys'],
+  [RowKind.QUOTA, 'quotas'],
+]);
 
 export interface RestoreOptions extends NewMember, BackupOptions {}
 
@@ -91,6 +98,23 @@ export class EtcdSnapshot implements StateSource {
         : await readConclaveRows(this.#database, (rows) => writer.add(rows));
     await writer.end();
     return { revision: this.#head?.revision ?? revision, hash: sum?.hash ?? null };
+  }
+
+  /**
+   * Names the state of a Conclave backup that `fill` omits because etcd or its tools have written to the
+   * file. etcd may have run on it for any length of time, so that state may be outdated.
+   */
+  async omittedState(): Promise<string[]> {
+    if (this.#head !== null) return [];
+    const names = new Set<string>();
+    for await (const rows of this.#database.rows(CONCLAVE_BUCKET)) {
+      for (const decoded of rows.map(decodeConclaveRow)) {
+        if (typeof decoded === 'string' || decoded.kind !== 'row') continue;
+        const name = CONCLAVE_STATE.get(decoded.row.key[0]);
+        if (name !== undefined) names.add(name);
+      }
+    }
+    return [...names];
   }
 
   close(): void {

@@ -2,12 +2,15 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { encodeUtf8 } from '@conclave/base';
+import { NO_PROBE, encodeUtf8 } from '@conclave/base';
+import { CONCLAVE_BUCKET } from '@conclave/snapshot';
+import { RowKind } from '@conclave/statemachine';
 import { holdsMember } from '@conclave/storage';
 import { KeyValue, WalConfChange } from '@conclave/wire';
 import { lockDirectory } from '../etcd-files/open-database.js';
 import { WalWriter } from '../testing/wal-writer.js';
-import { numberBytes, writeDatabase } from '../testing/write-database.js';
+import { numberBytes, textRow, writeDatabase } from '../testing/write-database.js';
+import { convertEtcdData } from './convert-at-start.js';
 import { convertRestoredDirectory } from './restored-directory.js';
 
 const CONF_CHANGE = 1;
@@ -126,6 +129,30 @@ test('an interrupted conversion never turns into an empty member', async () => {
   restore(5, `${dataDir}-wal`);
   fs.renameSync(at('member'), at('member.etcd-converting'));
   await expect(convert()).rejects.toThrow('Start with the same --wal-dir');
+});
+
+test.each([
+  [
+    [RowKind.REVOCATIONS, RowKind.V2_NODE, RowKind.QUOTA],
+    ['revoked certificates, v2 keys, quotas'],
+  ],
+  [[RowKind.QUOTA], ['quotas']],
+  [[RowKind.V2_HEAD, RowKind.TIMELINE], []],
+  [[], []],
+])('a member starts on a backup with the rows %j, and warns of %j', async (kinds, expected) => {
+  restore(5);
+  const rows = kinds.map((kind) => textRow(`r${String.fromCharCode(kind)}`, Uint8Array.of(1)));
+  writeDatabase(at('member', 'snap', 'db'), { [CONCLAVE_BUCKET]: rows });
+  const missing: unknown[] = [];
+  await convertEtcdData(
+    { dataDir, walDir: null },
+    {
+      ...NO_PROBE,
+      log: (level, _, fields) => level === 'warn' && missing.push(fields?.['missing']),
+    },
+  );
+  expect(missing).toEqual(expected);
+  expect(holdsMember(dataDir)).toBe(true);
 });
 
 test('only one process converts a directory', async () => {

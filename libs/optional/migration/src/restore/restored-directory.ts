@@ -36,6 +36,8 @@ const RETAINED = 'member.etcd';
 export interface Conversion extends NewMemberReport {
   /** The directory that now holds etcd's files. */
   readonly retained: string;
+  /** Names the kinds of state in a Conclave backup that were not converted. */
+  readonly omitted: readonly string[];
 }
 
 /**
@@ -101,13 +103,14 @@ async function convert(paths: EtcdPaths, onStart: () => void): Promise<Conversio
   const source = await EtcdSnapshot.open({ file, skipHashCheck: true }, NO_PROGRESS);
   try {
     onStart();
+    const omitted = await source.omittedState();
     if (from === member) {
       if (isInterrupted) retain(dataDir);
       fs.renameSync(member, converting);
       syncDirectorySync(NODE_FS, dataDir);
     }
     const report = await createMember(paths, source, cluster);
-    return { ...report, retained: retain(dataDir) };
+    return { ...report, omitted, retained: retain(dataDir) };
   } finally {
     source.close();
   }

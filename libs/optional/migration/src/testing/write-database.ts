@@ -2,8 +2,11 @@
 import * as fs from 'node:fs';
 import { type EngineRow, compareBytes, encodeUtf8 } from '@conclave/base';
 import { EtcdBucket, PAGE_BYTES, encodeLeaf, encodeMetaPages, encodeRoot } from '@conclave/bbolt';
+import { CONCLAVE_BUCKET } from '@conclave/snapshot';
 
 const FIRST_PAGE = 2;
+
+type BucketName = keyof typeof EtcdBucket | typeof CONCLAVE_BUCKET;
 
 export function textRow(key: string, value: Uint8Array): EngineRow {
   return { key: encodeUtf8(key), value };
@@ -18,13 +21,14 @@ export function numberBytes(n: number): Uint8Array {
 
 export function writeDatabase(
   file: string,
-  buckets: Readonly<Partial<Record<keyof typeof EtcdBucket, readonly EngineRow[]>>>,
+  buckets: Readonly<Partial<Record<BucketName, readonly EngineRow[]>>>,
 ): void {
   const pages: Uint8Array[] = [];
   const roots = new Map<string, number | null>();
   let next = FIRST_PAGE;
-  for (const [name, bucket] of Object.entries(EtcdBucket)) {
-    const rows = [...(buckets[name as keyof typeof EtcdBucket] ?? [])];
+  const own = CONCLAVE_BUCKET in buckets ? { [CONCLAVE_BUCKET]: CONCLAVE_BUCKET } : {};
+  for (const [name, bucket] of Object.entries({ ...EtcdBucket, ...own })) {
+    const rows = [...(buckets[name as BucketName] ?? [])];
     roots.set(bucket, rows.length === 0 ? null : next);
     if (rows.length === 0) continue;
     const leaf = encodeLeaf(
