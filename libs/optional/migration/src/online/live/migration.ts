@@ -29,6 +29,8 @@ const OPENED_ELSEWHERE = 'another command completed the migration; exiting';
 
 /** How often to check the replication lag and the source's compacted revision. */
 const POLL_MS = 1_000;
+/** How many copies in a row may become stale before they catch up with the source. */
+const STALE_COPIES_MAX = 5;
 
 export interface MigrationOptions {
   /** The directory for the snapshot of the source; null for the system's temporary directory. */
@@ -58,9 +60,12 @@ export async function migrate(
   report: MigrationReporter,
 ): Promise<void> {
   let { startsOver } = options;
+  let staleCopies = 0;
   for (;;) {
     const filled = await prepare(source, target, { ...options, startsOver }, report);
+    let caughtUpAt = Infinity;
     try {
+      caughtUpAt = await source.revision();
       for (const line of await listOmissions(source, target, options.skipsV2Keys)) report.log(line);
       return await replicate(source, target, filled, options, report);
     } catch (error) {
@@ -68,6 +73,14 @@ export async function migrate(
       if (!isStale) throw error;
       if (filled instanceof EtcdTarget) {
         throw new Error(`${error.message}. Restore --to from a newer snapshot of --from`);
+      }
+      // A copy that has caught up could have been switched, and a migration may run for days.
+      staleCopies = filled.revision < caughtUpAt ? staleCopies + 1 : 0;
+      if (staleCopies === STALE_COPIES_MAX) {
+        throw new Error(
+          `${staleCopies} copies in a row could not catch up with --from: ${error.message}. Until the ` +
+            'switch, pause compaction on --from, and the clients that change more than 1 MiB in one request',
+        );
       }
       report.log(
         `cannot resume after revision ${filled.revision}: ${error.message}; copying again`,
@@ -212,14 +225,15 @@ async function replicate(
     monitor(source, target, report, stops.signal),
   ];
   if (switches) {
+    const snapshot = snapshotTaker(tempDir, report);
     const v2 = new V2Copier({
       source: skipsV2Keys ? null : source,
       target: targetCluster,
-      snapshot: snapshotTaker(tempDir, report),
+      snapshot,
       report,
       signal: stops.signal,
     });
-    const options = { source, targetCluster, target, v2, stopsWrites, stopClients };
+    const options = { source, targetCluster, target, v2, snapshot, stopsWrites, stopClients };
     running.push(switchOver(options, report, stops.signal));
   }
   try {

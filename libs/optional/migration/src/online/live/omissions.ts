@@ -4,6 +4,7 @@ import { AlarmAction, AlarmType, MaintenanceService } from '@conclave/wire';
 import type { RemoteCluster } from '../remote-cluster.js';
 import { ConclaveTarget } from './conclave-target.js';
 import { prefixesOf, quotasOn } from './quotas.js';
+import { supportsRevocations } from './revocations.js';
 
 /** etcd 3.6 removed the v2 API. */
 const ETCD_WITH_V2 = /^3\.[0-5]\./;
@@ -35,6 +36,9 @@ export async function listOmissions(
       'gateway sessions: a write that is in flight cannot be retried on --to',
       'the timeline of a continuous backup: give --to its own --backup-url',
     );
+    if (!(await supportsRevocations(target))) {
+      items.push('revoked certificates, if there are any: give --to a revocation list with them');
+    }
   } else if (ETCD_WITH_V2.test((await source.request(MaintenanceService.status, {})).version)) {
     items.push(
       "v2 keys and v2 users, which etcd's snapshots omit: if --from runs with --enable-v2, use " +

@@ -2,7 +2,7 @@
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { decodeUtf8 } from '@conclave/base';
+import { type EngineRow, decodeUtf8 } from '@conclave/base';
 import { CONCLAVE_BUCKET, decodeConclaveRow } from '@conclave/snapshot';
 import { RowKind } from '@conclave/statemachine';
 import { type EtcdDatabase, NODE_FS, writeAllSync } from '@conclave/storage';
@@ -12,6 +12,8 @@ import {
   KeyValue,
   Lease,
   MaintenanceService,
+  NO_REVOCATIONS,
+  Revocations,
   Role,
   User,
   type V2Counts,
@@ -140,19 +142,35 @@ export class SourceSnapshot {
   async v2(): Promise<{ readonly counts: V2Counts | null; readonly entries: V2Entry[] }> {
     let counts: V2Counts | null = null;
     const entries: V2Entry[] = [];
+    await this.#visitConclaveRows(({ key, value }) => {
+      if (key[0] === RowKind.V2_HEAD) ({ counts } = V2HeadRow.decode(value));
+      else if (key[0] === RowKind.V2_NODE) {
+        entries.push({ ...V2NodeRow.decode(value), path: decodeUtf8(key, 1) });
+      }
+    });
+    return { counts, entries };
+  }
+
+  async revocations(): Promise<Revocations> {
+    let found = NO_REVOCATIONS;
+    await this.#visitConclaveRows(({ key, value }) => {
+      if (key[0] === RowKind.REVOCATIONS) found = Revocations.decode(value);
+    });
+    return found;
+  }
+
+  appliedIndex(): Promise<number> {
+    return this.#database.number('meta', 'consistent_index');
+  }
+
+  async #visitConclaveRows(visit: (row: EngineRow) => void): Promise<void> {
     for await (const rows of this.#database.rows(CONCLAVE_BUCKET)) {
       for (const stored of rows) {
         const decoded = decodeConclaveRow(stored);
         if (typeof decoded === 'string') throw this.#database.error(decoded);
-        if (decoded.kind !== 'row') continue;
-        const { key, value } = decoded.row;
-        if (key[0] === RowKind.V2_HEAD) ({ counts } = V2HeadRow.decode(value));
-        else if (key[0] === RowKind.V2_NODE) {
-          entries.push({ ...V2NodeRow.decode(value), path: decodeUtf8(key, 1) });
-        }
+        if (decoded.kind === 'row') visit(decoded.row);
       }
     }
-    return { counts, entries };
   }
 
   close(): void {

@@ -57,6 +57,7 @@ function clusters() {
       targetCluster: { keysDigest: async (_revision) => 'target' } as RemoteCluster,
       target: target as MigrationTarget,
       v2: v2 as V2Copier,
+      snapshot: () => Promise.reject(new Error('etcd has no revocations to read')),
       stopsWrites: stopClients === undefined,
       stopClients,
     };

@@ -3,12 +3,14 @@
  * on it.
  *
  * The order is:
- * 1. Wait until the source is idle and the target has all of its revisions.
+ * 1. Copy the revoked certificates, and wait until the source is idle and the target has all of its
+ *    revisions.
  * 2. Synchronize leases, users and compaction, and check that both have the same HashKV.
  * 3. Copy the v2 keys, and start over if the source has changed since step 1.
  * 4. Copy the quotas, and enable client writes on the target.
  * 5. Report writes that the source still receives. No request makes a cluster reject all of them:
  *    the NOSPACE alarm allows deletes, lease revocations, and changes to users and quotas.
+ *    Copy the revoked certificates again. That takes a snapshot, so it is not done while writes pause.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -18,6 +20,8 @@ import type { MigrationReporter } from '../../progress-reporter.js';
 import type { RemoteCluster } from '../remote-cluster.js';
 import { LeaseKeeper } from './lease-keeper.js';
 import { copyQuotas, quotasOn } from './quotas.js';
+import { copyRevocations } from './revocations.js';
+import type { SnapshotTaker } from './source-snapshot.js';
 import { type MigrationTarget, areComparable } from './target.js';
 import { type V2Copier, keepV2Keys } from './v2-copier.js';
 
@@ -34,6 +38,7 @@ export interface SwitchOptions {
   readonly targetCluster: RemoteCluster;
   readonly target: MigrationTarget;
   readonly v2: V2Copier;
+  readonly snapshot: SnapshotTaker;
   readonly stopsWrites: boolean;
   readonly stopClients?: (() => void) | undefined;
 }
@@ -50,7 +55,9 @@ export async function switchOver(
   report: MigrationReporter,
   signal: AbortSignal,
 ): Promise<void> {
-  const { source, targetCluster, target, v2, stopsWrites, stopClients } = options;
+  const { source, targetCluster, target, v2, snapshot, stopsWrites, stopClients } = options;
+  const revoked = await copyRevocations(source, targetCluster, snapshot);
+  if (revoked > 0) report.log(`copied ${formatCount(revoked, 'certificate revocation')}`);
   await v2.prepare();
   const allowPuts = stopsWrites ? await source.rejectPuts() : null;
   if (stopsWrites) {
@@ -116,7 +123,7 @@ async function changesSince(before: UnversionedState, options: SwitchOptions): P
     .map((part) => names[part]);
 }
 
-/** Throws if the source changes just after the switch. */
+/** Throws if the source changes just after the switch, or has a revocation that cannot be copied. */
 async function checkLateWrites(
   options: SwitchOptions,
   revision: number,
@@ -128,11 +135,17 @@ async function checkLateWrites(
   const late = writes.slice(0, NAMED_MAX);
   if (writes.length > NAMED_MAX) late.push(`${formatCount(writes.length - NAMED_MAX)} more`);
   for (const name of await changesSince(state, options)) late.push(`changes to ${name}`);
-  if (late.length === 0) return;
-  throw new Error(
-    `--to is missing writes that --from received after the switch: ${late.join(', ')}. ` +
-      `Stop the remaining clients of --from, then ${isManual ? 'repeat these writes on --to' : 'try again'}`,
+  const errors: string[] = [];
+  if (late.length > 0) {
+    errors.push(
+      `--to is missing writes that --from received after the switch: ${late.join(', ')}. ` +
+        `Stop the remaining clients of --from, then ${isManual ? 'repeat these writes on --to' : 'try again'}`,
+    );
+  }
+  await copyRevocations(options.source, options.targetCluster, options.snapshot).catch(
+    (error: Error) => errors.push(error.message),
   );
+  if (errors.length > 0) throw new Error(errors.join('\n'));
 }
 
 /**
@@ -155,6 +168,7 @@ export async function switchWithoutSource(
   await keepV2Keys(target);
   await target.request(ImportService.step, { id, step: ImportStep.END, revision });
   report.log('if the source had v2 keys or quotas, they are missing or incomplete on --to');
+  report.log('if the source had revoked certificates, revoke them again on --to');
   report.log(
     `switched at revision ${revision} without verifying against the source: clients may write to --to`,
   );
