@@ -13,7 +13,13 @@ sampledEach<[name: string, flags: string[]]>(
 )(
   'every RPC has an extreme shape, and the work of each shape grows linearly on %s',
   async (_name, flags) => {
-    const args = [...tool('extreme/main.ts'), '--quick', '--seed', String(SEED), ...flags];
+    const args = [
+      ...tool('system-tests/extreme/main.ts'),
+      '--quick',
+      '--seed',
+      String(SEED),
+      ...flags,
+    ];
     const { code, stdout, stderr } = await run(process.execPath, args, { timeoutMs: TIMEOUT_MS });
     const problems = `${stdout}${stderr}`
       .split('\n')
