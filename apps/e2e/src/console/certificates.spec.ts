@@ -23,10 +23,12 @@ withBrowser(
     const page = await ConsolePage.open(url, 'members');
     try {
       await page.waitForText('for peers');
+      // The earlier expiry is first, and a server's two certificates may be issued in different seconds.
+      const both =
+        /(for clients 1 day left\s+for peers|for peers 1 day left\s+for clients) 1 day left/;
       for (const name of ['m1', 'm2', 'This gateway']) {
-        await page.waitForText(new RegExp(`${name}\\s+for clients 1 day left`));
+        await page.waitForText(new RegExp(`${name}\\s+${both.source}`));
       }
-      await page.waitForText(/m2\s+for clients 1 day left\s+for peers 1 day left/);
       await page.click('How to renew certificates');
       await page.waitForText('conclavectl certs renew DIR');
       await page.saveScreenshots('members-secure');
