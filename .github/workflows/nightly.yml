@@ -26,7 +26,7 @@ jobs:
           - --search older-peers
           - --search mutants
           - --search source-archive
-          - --gate unit e2e
+          - --gate repetitions node-versions
           - --gate compatibility
     # The same environment as in ci.yml, except that the fault small-fs may mount a file system.
     container:

@@ -13,11 +13,11 @@ import { installSchemathesis } from './schemathesis.js';
 import { chooseSeed } from './seeds.js';
 import { type Selection, selectParts, usage } from './selection.js';
 
-function installPrograms(pipeline: Pipeline): void {
+function installPrograms(pipeline: Pipeline, { needsOlderEtcd }: Selection): void {
   pipeline.once('install Debian packages', installDebianPackages);
   pipeline.once('install conda-forge packages', installCondaPackages);
   pipeline.once('install Schemathesis', installSchemathesis);
-  pipeline.once('build etcd', installEtcd);
+  pipeline.once('build etcd', () => installEtcd(needsOlderEtcd));
   pipeline.once('build NATS', () => installNats(NEWEST_NATS));
   pipeline.once('build the checkers', installCheckers);
 }
@@ -26,16 +26,16 @@ async function main(selection: Selection, gate: GateRecord | null): Promise<void
   const { omitted, isSearch } = selection;
   const parts = selection.parts.filter(({ name }) => gate?.hasPassed(name) !== true);
   chooseSeed(isSearch, process.env);
-  Object.assign(process.env, { CI: 'true', REQUIRE_PREREQUISITES: '1', SLOW: '1' });
+  Object.assign(process.env, { CI: 'true', REQUIRE_PREREQUISITES: '1', SLOW: 'ci' });
 
   // A cached result would not show that this run passed.
   const pipeline = new Pipeline(ROOT, ['--skip-nx-cache']);
-  if (parts.some((part) => part.needsTestPrograms !== false)) installPrograms(pipeline);
+  if (parts.some((part) => part.needsTestPrograms !== false)) installPrograms(pipeline, selection);
   for (const part of parts) {
     const result = await pipeline.part(part.name, () => part.run(pipeline));
     gate?.add({ part: part.name, ...result });
   }
-  if (omitted.length > 0) pipeline.skip('searches', omitted);
+  if (omitted.length > 0) pipeline.skip('other parts', omitted);
   const { summary, exitCode } = pipeline.finish();
   console.log(summary);
   if (gate !== null) console.log(`\n${gate.format(GATE_PARTS.map(({ name }) => name))}`);

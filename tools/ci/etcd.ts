@@ -4,16 +4,17 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { etcdFolder } from '../../apps/e2e/src/testing/etcd/releases.js';
+import { NEWEST_ETCD, etcdFolder } from '../../apps/e2e/src/testing/etcd/releases.js';
 import { install, installGo } from './prerequisites.js';
 
 const MODULES = path.join(__dirname, 'etcd-releases');
 const PROGRAMS = { etcd: 'server', etcdctl: 'etcdctl', etcdutl: 'etcdutl' };
 
-/** Takes a few minutes at first. Afterwards, Go finds that the programs are up to date. */
-export function installEtcd(): boolean {
+/** Each release takes over a minute at first. Afterwards, Go finds that the programs are up to date. */
+export function installEtcd(includesOlder: boolean): boolean {
   if (!installGo()) return false;
-  return fs.readdirSync(MODULES).every((release) =>
+  const releases = includesOlder ? fs.readdirSync(MODULES) : [NEWEST_ETCD.name];
+  return releases.every((release) =>
     Object.entries(PROGRAMS).every(([program, module]) => {
       const output = path.join(etcdFolder(release), program);
       const flags = ['-buildvcs=false', '-ldflags=-s -w', '-o', output];

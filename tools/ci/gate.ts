@@ -2,7 +2,18 @@
 import * as path from 'node:path';
 import { RECENT_RELEASES } from '../../apps/e2e/src/testing/process.js';
 import { temporaryFolder } from '../release/host.js';
-import { PARTS, type Part, build, runCommands, runFiles } from './parts.js';
+import { GATE_FILES } from './gate-files.js';
+import { OLDEST_NODE, SHIPPED_NODE, SMOKE_TESTED_NODES } from './node-versions.js';
+import {
+  E2E,
+  PARTS,
+  type Part,
+  build,
+  runCommands,
+  runEndToEnd,
+  runFiles,
+  runUnitTests,
+} from './parts.js';
 import type { Pipeline } from './pipeline.js';
 import { installContainerPackages, installFileSystemPackages } from './prerequisites.js';
 
@@ -10,6 +21,30 @@ export const DOCKER = { DOCKER_HOST: 'a Docker engine, such as unix:///var/run/d
 export const KUBERNETES = {
   HELM_TEST_FLAGS: 'a cluster and an image: "--context NAME --image NAME:TAG"',
 };
+
+/** Tests of code that depends on the runtime's version. */
+export const RUNTIME_UNIT_TESTS = [
+  'private-api.spec',
+  'rocksdb/zstd.spec',
+  'config/distributions.spec',
+  'sockets/src/port-listener',
+  'sockets/src/tls/peer-chain',
+  'sockets/src/tls/hold-until-verified',
+  'process/src/socket-calls',
+  'grpc/src/server/grpc-server.spec',
+];
+/** Mutual TLS, and the HTTP clients of other languages. */
+const SMOKE_TESTS = [`${E2E}/tls/smoke.spec`, `${E2E}/api/outside-clients.spec`];
+/** Together, these cover each program and each transport. */
+export const OLDEST_NODE_E2E_TESTS = [
+  `${E2E}/api/json-gateway.spec`,
+  `${E2E}/backup/schedule.spec`,
+  `${E2E}/cluster/rolling-restart.spec`,
+  `${E2E}/discovery/tls.spec`,
+  `${E2E}/sdk/transports.spec`,
+  `${E2E}/tls/secure-cluster.spec`,
+  ...SMOKE_TESTS,
+];
 
 const HELM_SCENARIOS = 'delete-pod,wipe,scale,upgrade,lost-quorum,restore-file';
 const STORM = 'npm run -s bench -- storm --multiples 2 --step-seconds 15';
@@ -42,6 +77,21 @@ function testSystemd(pipeline: Pipeline): void {
 
 export const GATE_PARTS: readonly Part[] = [
   ...PARTS,
+  {
+    name: 'repetitions',
+    summary:
+      'The slowest test files: many seeds, procedures, other releases, faults and outside programs',
+    run: (pipeline) => runFiles(pipeline, GATE_FILES, { POINTS: '4' }),
+  },
+  {
+    name: 'node-versions',
+    summary: 'The tests that depend on the runtime, on the other supported Node.js versions',
+    run(pipeline) {
+      runUnitTests(pipeline, SHIPPED_NODE, RUNTIME_UNIT_TESTS);
+      runEndToEnd(pipeline, OLDEST_NODE, OLDEST_NODE_E2E_TESTS);
+      for (const major of SMOKE_TESTED_NODES) runEndToEnd(pipeline, major, SMOKE_TESTS);
+    },
+  },
   {
     name: 'compatibility',
     summary: 'The tests and the exported files of recent releases, against this build',

@@ -1,10 +1,10 @@
 /** The parts of `.ci/run`. Each can run alone, and together they must take less than 30 minutes on two cores. */
 import * as path from 'node:path';
-import { ROOT } from '../workspace/files.js';
+import { ROOT, listFiles } from '../workspace/files.js';
+import { GATE_FILES } from './gate-files.js';
 import {
   OLDEST_NODE,
   SHIPPED_NODE,
-  SMOKE_TESTED_NODES,
   installNode,
   nodePath,
   nodeVariables,
@@ -22,31 +22,7 @@ export interface Part {
   run(pipeline: Pipeline): void | Promise<void>;
 }
 
-const E2E = 'apps/e2e/src';
-
-/** Tests of code that depends on the runtime's version. */
-export const RUNTIME_UNIT_TESTS = [
-  'private-api.spec',
-  'rocksdb/zstd.spec',
-  'config/distributions.spec',
-  'sockets/src/port-listener',
-  'sockets/src/tls/peer-chain',
-  'sockets/src/tls/hold-until-verified',
-  'process/src/socket-calls',
-  'grpc/src/server/grpc-server.spec',
-];
-/** Mutual TLS, and the HTTP clients of other languages. */
-const SMOKE_TESTS = [`${E2E}/tls/smoke.spec`, `${E2E}/api/outside-clients.spec`];
-/** Together, these cover each program and each transport. */
-export const OLDEST_NODE_E2E_TESTS = [
-  `${E2E}/api/json-gateway.spec`,
-  `${E2E}/backup/schedule.spec`,
-  `${E2E}/cluster/rolling-restart.spec`,
-  `${E2E}/discovery/tls.spec`,
-  `${E2E}/sdk/transports.spec`,
-  `${E2E}/tls/secure-cluster.spec`,
-  ...SMOKE_TESTS,
-];
+export const E2E = 'apps/e2e/src';
 
 /** One for each way of detection: level 1, level 2, accidents, a saved scenario and unit tests. */
 export const MUTANT_SAMPLE = ['1', '33', '236', '401', '299a'];
@@ -153,8 +129,8 @@ function simulations(): string[] {
 export const PARTS: readonly Part[] = [
   {
     name: 'unit',
-    summary: `npm test with the slow tests, on Node.js ${OLDEST_NODE}`,
-    run: (pipeline) => pipeline.checkAndTest({ ...useNode(pipeline, OLDEST_NODE), POINTS: '4' }),
+    summary: `npm test with the slow tests, except for the gate's, on Node.js ${OLDEST_NODE}`,
+    run: (pipeline) => pipeline.checkAndTest(useNode(pipeline, OLDEST_NODE)),
   },
   {
     name: 'simulation',
@@ -171,16 +147,13 @@ export const PARTS: readonly Part[] = [
   },
   {
     name: 'e2e',
-    summary: `The end-to-end tests, on Node.js ${SHIPPED_NODE}`,
-    run: (pipeline) => runEndToEnd(pipeline, SHIPPED_NODE, [`${E2E}/`]),
-  },
-  {
-    name: 'node-versions',
-    summary: 'The tests that depend on the runtime, on the other supported Node.js versions',
+    summary: `The end-to-end tests, except for the gate's, on Node.js ${SHIPPED_NODE}`,
     run(pipeline) {
-      runUnitTests(pipeline, SHIPPED_NODE, RUNTIME_UNIT_TESTS);
-      runEndToEnd(pipeline, OLDEST_NODE, OLDEST_NODE_E2E_TESTS);
-      for (const major of SMOKE_TESTED_NODES) runEndToEnd(pipeline, major, SMOKE_TESTS);
+      const files = listFiles(ROOT, E2E).filter((file) => file.endsWith('.spec.ts'));
+      runFiles(
+        pipeline,
+        files.filter((file) => !GATE_FILES.includes(file)),
+      );
     },
   },
 ];

@@ -74,7 +74,7 @@ function testKubeadm(pipeline: Pipeline): void {
     pipeline.step(`install Kubernetes ${version}`, () => createCondaPrefix(prefix, packages));
     return `--kubernetes ${prefix}/bin`;
   });
-  pipeline.once('build etcd', installEtcd);
+  pipeline.once('build etcd', () => installEtcd(true));
   runCommands(
     pipeline,
     `npm run -s kubeadm:test -- ${flags.join(' ')} --etcd "${etcdFolder('3.6')}"`,

@@ -1,8 +1,9 @@
 import { parse } from 'yaml';
 import { TestWorkspace } from '../testing/workspace.js';
 import { ROOT, listFiles, readJson, readText } from '../workspace/files.js';
+import { GATE_FILES } from './gate-files.js';
+import { GATE_PARTS, OLDEST_NODE_E2E_TESTS, RUNTIME_UNIT_TESTS } from './gate.js';
 import { OLDEST_NODE, SHIPPED_NODE, SMOKE_TESTED_NODES } from './node-versions.js';
-import { OLDEST_NODE_E2E_TESTS, RUNTIME_UNIT_TESTS } from './parts.js';
 import { Pipeline } from './pipeline.js';
 import { SEARCHES, exhaustiveFiles, searchFor } from './searches.js';
 import { selectParts } from './selection.js';
@@ -32,8 +33,9 @@ test('the gate includes the regular parts, and fails a part that cannot run', as
   });
 });
 
-test('a complete regular run lists the searches as skipped', () => {
+test('a complete regular run lists the other parts as skipped', () => {
   expect(selectParts([])?.omitted).toContain('.ci/run --search mutants');
+  expect(selectParts([])?.omitted).toContain('.ci/run --gate repetitions');
   expect(selectParts(['--search'])?.omitted).toEqual([]);
 });
 
@@ -56,6 +58,20 @@ test('a search takes new seeds until its time is spent, and restores the first',
   expect(process.env['FRESH_SEED']).toBe('7');
 });
 
+test("every end-to-end test file and each of the gate's files is in exactly one part", async () => {
+  const pipeline = new Pipeline(ROOT, []);
+  jest.spyOn(pipeline, 'once').mockReturnValue();
+  const runs = jest.spyOn(pipeline, 'jest').mockReturnValue([]);
+  for (const part of GATE_PARTS) {
+    if (['e2e', 'repetitions'].includes(part.name)) await part.run(pipeline);
+  }
+  const selected = runs.mock.calls.flatMap(([, { args }]) => args);
+  const expected = SPECS.filter(
+    (file) => file.startsWith('apps/e2e/') || GATE_FILES.includes(file),
+  );
+  expect(selected.sort()).toEqual(expected.sort());
+});
+
 test.each([...RUNTIME_UNIT_TESTS, ...OLDEST_NODE_E2E_TESTS])('%s matches a file', (pattern) => {
   expect(SPECS).toContainEqual(expect.stringContaining(pattern));
 });
@@ -72,7 +88,7 @@ test('the nightly workflow runs every search', () => {
   expect(searches).toEqual(SEARCHES.map(({ name }) => `--search ${name}`));
 });
 
-test('engines names exactly the Node.js versions that CI tests', () => {
+test('engines names exactly the Node.js versions that the gate tests', () => {
   const { engines } = readJson<{ engines: { node: string } }>(ROOT, 'package.json');
   const majors = engines.node.split(' || ').map((range) => Number(/^\^(\d+)\./.exec(range)?.[1]));
   expect(majors).toEqual([OLDEST_NODE, SHIPPED_NODE, ...SMOKE_TESTED_NODES].sort((a, b) => a - b));

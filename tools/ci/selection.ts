@@ -11,11 +11,17 @@ export interface Selection {
   readonly parts: readonly Part[];
   readonly isSearch: boolean;
   readonly isGate: boolean;
-  /** The searches that a complete regular run lists as skipped. */
+  /** The commands of the other parts, which a complete regular run lists as skipped. */
   readonly omitted: readonly string[];
+  readonly needsOlderEtcd: boolean;
 }
 
 const FLAGS = ['--gate', '--search', '--no-skip', '--help'];
+
+const OTHER_PARTS = [
+  ...GATE_PARTS.slice(PARTS.length).map(({ name }) => `.ci/run --gate ${name}`),
+  ...SEARCHES.map(({ name }) => `.ci/run --search ${name}`),
+];
 
 /** Returns null for `--help`. */
 export function selectParts(args: readonly string[], env = process.env): Selection | null {
@@ -44,8 +50,8 @@ export function selectParts(args: readonly string[], env = process.env): Selecti
     parts: (isComplete ? all : named).map((part) => orSkipped(part, env, mustRun)),
     isSearch,
     isGate,
-    omitted:
-      isComplete && all === PARTS ? SEARCHES.map(({ name }) => `.ci/run --search ${name}`) : [],
+    omitted: isComplete && all === PARTS ? OTHER_PARTS : [],
+    needsOlderEtcd: all !== PARTS || files.length > 0,
   };
 }
 

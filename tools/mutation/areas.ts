@@ -28,7 +28,7 @@ export const AREAS: readonly Area[] = [
         sources: ['server/api/src/auth/', 'server/api/src/call/admission.ts'],
         tests: /server\/api\/src\/(auth\/|call\/|api\.spec)/,
       },
-      { sources: ['router/src/cache/permissions.ts'], tests: /router\/src\/cache\// },
+      { sources: ['gateway/src/cache/permissions.ts'], tests: /gateway\/src\/cache\// },
     ],
   },
   {

@@ -308,9 +308,8 @@ const testEach = sampledEach<ReversibleRelease>(
     RELEASE_0_1,
     OLDEST_REVERSIBLE_RELEASE,
   ),
-  // An upgrade from the first has nothing to finalize.
-  [PREVIOUS_RELEASE, RELEASE_0_2],
-  [RELEASE_0_4, RELEASE_0_3, RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE],
+  [PREVIOUS_RELEASE],
+  [RELEASE_0_4, RELEASE_0_3, RELEASE_0_2, RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE],
 );
 
 testEach(

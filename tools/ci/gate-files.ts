@@ -1,0 +1,85 @@
+/**
+ * The test files that only the gate runs, so that CI takes less than 30 minutes. Each is slow, and
+ * repeats with more cases or in another setting what CI's shorter tests check.
+ */
+
+/** Follow the manual's procedures, whose commands have their own tests. */
+const PROCEDURES = [
+  'backup/recovery-table',
+  'cli/advice',
+  'cli/doctor',
+  'cluster/administration',
+  'docs/autoscaling',
+  'docs/examples',
+  'docs/http-clients',
+  'docs/http-examples',
+  'docs/production',
+  'membership/recovery-procedures',
+  'membership/reverted-hosts',
+];
+
+/** Repeat a feature with other releases of Conclave or etcd, or from a package. */
+const RELEASES = [
+  'auth/readiness',
+  'backup/etcd-snapshots',
+  'backup/point-in-time',
+  'gateway/gateway-reads',
+  'migration/etcd-files',
+  'migration/wal-replay',
+  'release/exported-files',
+  'release/feature-upgrade',
+  'release/install',
+  'release/rolling-upgrade',
+  'release/test-server',
+  'tls/running-cluster',
+];
+
+/** Repeat on real processes the faults that the simulator or the unit tests inject. */
+const FAULTS = [
+  'backup/careless-recovery',
+  'backup/lost-volumes',
+  'chaos/damage-matrix',
+  'chaos/failpoints',
+  'chaos/faults',
+  'cli/locks-and-pipes',
+  'cluster/corruption',
+  'discovery/stalled-bootstrap',
+  'gateway/contract',
+  'membership/auto-join',
+  'membership/disaster-recovery',
+  'membership/forks',
+];
+
+/** Repeat an API's tests through a large outside program. */
+const OUTSIDE_PROGRAMS = [
+  'api/openapi',
+  'backup/s3',
+  'console/access',
+  'console/accessibility',
+  'console/live',
+  'console/members',
+  'ecosystem/patroni',
+  'feed/replicated-stream',
+  'kubernetes/control-plane',
+  'kubernetes/rollback',
+];
+
+/** Unit tests that repeat a scenario for many seeds, loads or points of failure. */
+const UNIT_TESTS = [
+  'apps/cli/src/commands/certs/ca-rotation',
+  'apps/cli/src/commands/compose/renewal',
+  'apps/gateway/src/lock-cleanup',
+  'libs/client/sdk/src/recipes/simulation',
+  'libs/core/base/src/scheduling/storms',
+  'libs/core/server/replica/src/storage/snapshot-installer',
+  'libs/optional/http-api/src/contract',
+  'libs/test-support/sim/src/cluster/crash-points',
+  'libs/test-support/sim/src/cluster/placement',
+];
+
+export const GATE_FILES = [
+  ...UNIT_TESTS.map((name) => `${name}.slow.spec.ts`),
+  ...[PROCEDURES, RELEASES, FAULTS, OUTSIDE_PROGRAMS]
+    .flat()
+    .map((name) => `apps/e2e/src/${name}.spec.ts`),
+];
