@@ -155,7 +155,15 @@ describe('revoked certificates', () => {
   test('a user who is revoked during the switch is reported', async () => {
     const [source, target] = [new Side(), new Side()];
     const stopClients = (): void => source.revoke({ users: ['ann'] });
-    await expect(run(source, target, { stopClients })).rejects.toThrow('for these users: "ann"');
+    await expect(run(source, target, { stopClients })).rejects.toThrow(
+      /^--to accepts writes, .* for these users: "ann"/,
+    );
+  });
+
+  test('only a source that supports them is checked', async () => {
+    const old = new Side([Feature.REVOCATIONS - 1]);
+    expect(await run(old, new Side())).not.toContain('revocations');
+    expect(await run(new Side(), new Side())).toContain('copying revocations');
   });
 
   test('they are listed, and do not prevent the switch, if the target does not support them', async () => {

@@ -17,8 +17,8 @@ import { ConclaveTarget } from './conclave-target.js';
 import { type SnapshotTaker, readCurrent } from './source-snapshot.js';
 
 /** No RPC returns the feature number, so this sends an empty revocation, which has no effect. */
-export async function supportsRevocations(target: RemoteCluster): Promise<boolean> {
-  const response = await target.requestOrNull(
+export async function supportsRevocations(cluster: RemoteCluster): Promise<boolean> {
+  const response = await cluster.requestOrNull(
     CertificatesService.revoke,
     {},
     (error) => isUnimplemented(error) || error.message.includes(UPGRADE_NOT_FINALIZED),
@@ -26,17 +26,24 @@ export async function supportsRevocations(target: RemoteCluster): Promise<boolea
   return response !== null;
 }
 
+/** Returns whether the source can have revocations that the target can store. */
+export async function canCopyRevocations(
+  source: RemoteCluster,
+  target: RemoteCluster,
+): Promise<boolean> {
+  const isConclave = (await ConclaveTarget.stateOf(source)) !== null;
+  return isConclave && (await supportsRevocations(target)) && supportsRevocations(source);
+}
+
 /**
- * Revokes the source's serial numbers on the target if it supports that, and returns their number. Throws if
- * the target lacks the revocation of a user.
+ * Revokes the source's serial numbers on the target, and returns their number. Throws if the target lacks the
+ * revocation of a user.
  */
 export async function copyRevocations(
   source: RemoteCluster,
   target: RemoteCluster,
   snapshot: SnapshotTaker,
 ): Promise<number> {
-  const isConclave = (await ConclaveTarget.stateOf(source)) !== null;
-  if (!isConclave || !(await supportsRevocations(target))) return 0;
   const { serials, users } = await revocationsOn(source, snapshot);
   await target.request(CertificatesService.revoke, { serials }).catch((error: Error) => {
     throw new Error(`--to rejected the revoked certificates of --from: ${error.message}`);
@@ -49,7 +56,7 @@ export async function copyRevocations(
   throw new Error(
     `--to accepts certificates that --from has revoked for these users: ${names}. Stop a member of ` +
       `--to, copy ${REVOCATIONS_FILE} from a data directory of --from into its own, and start it. If ` +
-      '--to has other CAs, revoke these users there with conclavectl certs revoke',
+      '--to has other CAs, revoke these users there with conclavectl certs revoke, and issue new certificates to them',
   );
 }
 

@@ -20,7 +20,7 @@ import type { MigrationReporter } from '../../progress-reporter.js';
 import type { RemoteCluster } from '../remote-cluster.js';
 import { LeaseKeeper } from './lease-keeper.js';
 import { copyQuotas, quotasOn } from './quotas.js';
-import { copyRevocations } from './revocations.js';
+import { canCopyRevocations, copyRevocations } from './revocations.js';
 import type { SnapshotTaker } from './source-snapshot.js';
 import { type MigrationTarget, areComparable } from './target.js';
 import { type V2Copier, keepV2Keys } from './v2-copier.js';
@@ -56,7 +56,10 @@ export async function switchOver(
   signal: AbortSignal,
 ): Promise<void> {
   const { source, targetCluster, target, v2, snapshot, stopsWrites, stopClients } = options;
-  const revoked = await copyRevocations(source, targetCluster, snapshot);
+  const copiesRevocations = await canCopyRevocations(source, targetCluster);
+  if (copiesRevocations)
+    report.log('copying revocations; keep --from running until this command exits');
+  const revoked = copiesRevocations ? await copyRevocations(source, targetCluster, snapshot) : 0;
   if (revoked > 0) report.log(`copied ${formatCount(revoked, 'certificate revocation')}`);
   await v2.prepare();
   const allowPuts = stopsWrites ? await source.rejectPuts() : null;
@@ -89,7 +92,10 @@ export async function switchOver(
       await target.open(revision);
       report.log(`switched at revision ${revision}: clients may write to --to`);
       // The keeper still runs, so a deletion is a client's write and not an expiry.
-      return await checkLateWrites(options, revision, state);
+      const errors = await checkLateWrites(options, revision, state);
+      if (copiesRevocations) errors.push(...(await copyLateRevocations(options)));
+      if (errors.length > 0) throw new Error(errors.join('\n'));
+      return;
     }
   } finally {
     keeper.close();
@@ -123,29 +129,35 @@ async function changesSince(before: UnversionedState, options: SwitchOptions): P
     .map((part) => names[part]);
 }
 
-/** Throws if the source changes just after the switch, or has a revocation that cannot be copied. */
+/** Returns an error message if the source changes just after the switch. */
 async function checkLateWrites(
   options: SwitchOptions,
   revision: number,
   state: UnversionedState,
-): Promise<void> {
+): Promise<string[]> {
   const isManual = options.stopClients === undefined;
   if (isManual) await pause(LATE_WRITE_WINDOW_MS);
   const writes = await writtenAfter(options.source, revision);
   const late = writes.slice(0, NAMED_MAX);
   if (writes.length > NAMED_MAX) late.push(`${formatCount(writes.length - NAMED_MAX)} more`);
   for (const name of await changesSince(state, options)) late.push(`changes to ${name}`);
-  const errors: string[] = [];
-  if (late.length > 0) {
-    errors.push(
-      `--to is missing writes that --from received after the switch: ${late.join(', ')}. ` +
-        `Stop the remaining clients of --from, then ${isManual ? 'repeat these writes on --to' : 'try again'}`,
-    );
-  }
-  await copyRevocations(options.source, options.targetCluster, options.snapshot).catch(
-    (error: Error) => errors.push(error.message),
+  if (late.length === 0) return [];
+  return [
+    `--to is missing writes that --from received after the switch: ${late.join(', ')}. ` +
+      `Stop the remaining clients of --from, then ${isManual ? 'repeat these writes on --to' : 'try again'}`,
+  ];
+}
+
+/** Returns an error message if a revocation cannot be copied. */
+function copyLateRevocations({
+  source,
+  targetCluster,
+  snapshot,
+}: SwitchOptions): Promise<string[]> {
+  return copyRevocations(source, targetCluster, snapshot).then(
+    () => [],
+    (error: Error) => [`--to accepts writes, but may lack late revocations: ${error.message}`],
   );
-  if (errors.length > 0) throw new Error(errors.join('\n'));
 }
 
 /**
