@@ -70,7 +70,7 @@ jobs:
           - --search helm
           - --search kubeadm
           - --search linux-release
-          - --gate systemd
+          - --gate systemd storms
     env:
       DOCKER_HOST: unix:///var/run/docker.sock
       HELM_TEST_FLAGS: --kubeconfig /tmp/kubeconfig --image conclave:test --set image.pullPolicy=Never

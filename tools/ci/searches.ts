@@ -27,6 +27,8 @@ const STALE_VOLUME_ORDER =
   'Restore the cluster from the backup,Restore a snapshot"';
 
 const SEARCH_MINUTES = 60;
+/** A round takes minutes, so this ends only a search whose rounds fail at once. */
+const ROUNDS_MAX = 20;
 
 /** Each ends after its seeds or after 30 minutes. */
 const SIMULATIONS = [
@@ -42,7 +44,7 @@ const SIMULATIONS = [
 export function searchFor(minutes: number, round: () => void): void {
   const first = Number(process.env['FRESH_SEED']);
   const endMs = Date.now() + minutes * 60_000;
-  for (let seed = first; Date.now() < endMs; seed++) {
+  for (let seed = first; seed < first + ROUNDS_MAX && Date.now() < endMs; seed++) {
     process.env['FRESH_SEED'] = String(seed);
     console.log(`FRESH_SEED=${seed}`);
     round();

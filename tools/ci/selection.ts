@@ -6,6 +6,7 @@ import { ROOT } from '../workspace/files.js';
 import { GATE_PARTS } from './gate.js';
 import { PARTS, type Part, filesPart } from './parts.js';
 import { SEARCHES } from './searches.js';
+import { savedSeeds } from './seeds.js';
 
 export interface Selection {
   readonly parts: readonly Part[];
@@ -51,7 +52,7 @@ export function selectParts(args: readonly string[], env = process.env): Selecti
     isSearch,
     isGate,
     omitted: isComplete && all === PARTS ? OTHER_PARTS : [],
-    needsOlderEtcd: all !== PARTS || files.length > 0,
+    needsOlderEtcd: all !== PARTS || files.length > 0 || savedSeeds(ROOT).length > 0,
   };
 }
 

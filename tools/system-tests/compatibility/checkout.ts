@@ -18,7 +18,7 @@ const BUILD_TOOLS = [
   'tools/build/previous-release.ts',
   'tools/release/share-files.ts',
 ];
-const START_WITHOUT_BUILD = "process.argv.splice(1, 1); await import('../..' + process.argv[1]);";
+const START_WITHOUT_BUILD = "process.argv.splice(1, 1); await import('../' + process.argv[1]);";
 
 /** Returns a temporary folder. It is a clone, because some tests require the Git history. */
 export function checkOutWithCurrentBuild(release: string): string {
