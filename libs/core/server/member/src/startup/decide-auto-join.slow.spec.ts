@@ -211,7 +211,7 @@ test.each([
   [{ initial: [1, 2, 3] }, 'different --initial-cluster'],
   [{ token: 'b' }, 'different --initial-cluster-token'],
   [{ restorePoint: 'p' }, '--restore-from'],
-  [{ readBackups: () => undefined }, 'the backup store has not responded'],
+  [{ readBackups: () => undefined }, 'the check for a backup has not finished'],
   [{ configured: { publishedId: 0xabn } }, 'belongs to the existing cluster ab'],
   [{ onlyJoins: true }, '--initial-cluster-state existing'],
 ] as const)('a member with %p prevents a bootstrap', (options, reason) => {

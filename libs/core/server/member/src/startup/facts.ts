@@ -16,7 +16,7 @@ export interface Unknown {
   readonly unknown: string;
 }
 
-export const NO_RESPONSE: Unknown = { unknown: 'the backup store has not responded yet' };
+export const NO_RESPONSE: Unknown = { unknown: 'the check for a backup has not finished yet' };
 
 export interface StartFlags extends BootstrapFlags {
   /** For messages. */

@@ -33,6 +33,7 @@ export async function listOmissions(
     items.push(
       skipsV2Keys ? 'v2 keys' : 'the indexes and event history of v2 keys, if there are any',
       'revision metadata and cluster events',
+      'the history before a revision gap, if a recovery has left one',
       'gateway sessions: a write that is in flight cannot be retried on --to',
       'the timeline of a continuous backup: give --to its own --backup-url',
     );
