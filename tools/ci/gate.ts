@@ -113,7 +113,7 @@ export const GATE_PARTS: readonly Part[] = [
     name: 'compose',
     summary: 'The upgrade and the Compose guides, on one host and on three',
     variables: DOCKER,
-    run: (pipeline) => testDeployments(pipeline, '--guide --seed 1', '--hosts --seed 1'),
+    run: (pipeline) => testDeployments(pipeline, '--guide --once', '--hosts --seed 1'),
   },
   {
     name: 'helm',

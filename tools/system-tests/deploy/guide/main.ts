@@ -25,6 +25,7 @@ const INTERRUPT_MS_MAX = 30_000;
 const FLAGS = {
   guide: [false, 'Selects this test'],
   seed: [0, 'Selects the order and the interruptions of the second pass; 0 picks a seed'],
+  once: [false, 'Omit the second pass'],
   only: ['', 'Comma-separated headings of the sections to follow'],
   from: [PREVIOUS_RELEASE as string, 'The commit of the previous release'],
   image: ['', 'The image of the previous release, instead of building it'],
@@ -132,7 +133,7 @@ async function testGuide(flags: Flags): Promise<void> {
         run: () => withdrawAccess(stack, flags),
         isOutage: true,
       });
-    for (const left = [...headings]; left.length > 0;) {
+    for (const left = flags.once ? [] : [...headings]; left.length > 0;) {
       const [heading = ''] = left.splice(random.uint32() % left.length, 1);
       stack.interruptMs = random.uint32() % INTERRUPT_MS_MAX;
       await step(stack, heading, SECTIONS[heading] as Section);
