@@ -46,6 +46,8 @@ export const OLDEST_NODE_E2E_TESTS = [
   ...SMOKE_TESTS,
 ];
 
+/** The one-host guide covers revocations and the replacement of the CA. */
+const HOST_STEPS = 'bootstrap,upgrade,backup,replace-data,lose-quorum,restore-backup';
 const HELM_SCENARIOS = 'delete-pod,wipe,scale,upgrade,lost-quorum,restore-file';
 const STORM = 'npm run -s bench -- storm --multiples 2 --step-seconds 15';
 
@@ -113,7 +115,8 @@ export const GATE_PARTS: readonly Part[] = [
     name: 'compose',
     summary: 'The upgrade and the Compose guides, on one host and on three',
     variables: DOCKER,
-    run: (pipeline) => testDeployments(pipeline, '--guide --once', '--hosts --seed 1'),
+    run: (pipeline) =>
+      testDeployments(pipeline, '--guide --once', `--hosts --seed 1 --only ${HOST_STEPS}`),
   },
   {
     name: 'helm',
