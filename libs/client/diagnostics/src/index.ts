@@ -60,6 +60,7 @@ export {
   type Assessment,
   type RecoveryContext,
   assessRecovery,
+  lacksOnlyLeader,
 } from './recovery/assess-recovery.js';
 export {
   type RecoveryChoice,

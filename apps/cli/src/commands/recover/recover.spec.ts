@@ -7,7 +7,7 @@ import { FLAG_GROUPS } from '../../../../node/src/features.js';
 import { TestCli } from '../../testing/cli.js';
 import { readMemberConfig } from './member-config.js';
 import { type BackupSource, isRestoredFrom, selectionOf } from './stage-backup.js';
-import { checkOwnDirectory } from './survey-member.js';
+import { afterElection, checkOwnDirectory } from './survey-member.js';
 
 const cli = new TestCli();
 let dataDir: string;
@@ -103,6 +103,35 @@ test('an empty directory is not that of a running member', () => {
     checkOwnDirectory({ name, dataDir }, { copies: [running] }, 'empty');
   expect(check('m1')).toThrow('m1 is running on /data/m1');
   expect(check('m2')).not.toThrow();
+});
+
+test.each([
+  [
+    'an election that ends',
+    [
+      [false, false],
+      [false, false],
+      [true, true],
+    ],
+    2,
+    3,
+  ],
+  ['an election that does not end', [[false, false], [false]], 0, 9],
+  ['a leader', [[true, true]], 0, 1],
+  ['a minority', [[false]], 0, 1],
+])('a survey that finds %s', async (_, leaders, chosen, count) => {
+  const members = [1n, 2n, 3n].map((id) => ({ id }));
+  const epochs: unknown[] = [];
+  const surveys = leaders.map((all) => ({
+    copies: all.map(
+      (hasLeader, i) =>
+        ({ type: 'running', memberId: BigInt(i + 1), hasLeader, members, epochs }) as MemberCopy,
+    ),
+  }));
+  let calls = 0;
+  const next = () => Promise.resolve(surveys[Math.min(calls++, surveys.length - 1)]!);
+  expect(await afterElection(next, 0)).toBe(surveys[chosen]);
+  expect(calls).toBe(count);
 });
 
 test('the other members are given the exact time, because a revision has several states', () => {

@@ -1,8 +1,9 @@
 /** Finds the copies of the data as the member would: with its peer certificate, peers and backup. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { NO_PROBE } from '@conclave/base';
-import type { RecoveryContext, Survey } from '@conclave/diagnostics';
+import { type RecoveryContext, type Survey, lacksOnlyLeader } from '@conclave/diagnostics';
 import { findMembers } from '@conclave/discovery/node';
 import { type SeenData, createdWith, readJoinRecord, sharesUrl } from '@conclave/member';
 import type { InitialMember } from '@conclave/node';
@@ -26,6 +27,8 @@ import {
 import type { MemberConfig } from './member-config.js';
 
 const TIMEOUT_MS = 5_000;
+const ELECTION_POLLS = 8;
+const ELECTION_POLL_MS = 500;
 
 export interface MemberSurvey {
   readonly survey: Survey;
@@ -66,7 +69,8 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
     peerTlsFlags: '--peer-trusted-ca-file, --peer-cert-file and --peer-key-file',
   };
   const stored: StoredCopies = { ...directory, notes: [...directory.notes, ...notes] };
-  const survey = await findCopies(sources, [], stored, readBackup(archive, deadline.leftMs));
+  const backup = readBackup(archive, deadline.leftMs);
+  const survey = await afterElection(() => findCopies(sources, [], stored, backup));
   const own = copy ?? (isEmpty ? 'empty' : 'unreadable');
   checkOwnDirectory(config, survey, own);
   const hasLeader = survey.copies.some(
@@ -84,6 +88,23 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
     createdWith: copy && createdWith(record),
     configured,
   };
+}
+
+/**
+ * Repeats a survey that may have coincided with an election. Without a new leader, the first result is returned,
+ * because later ones have less time and can miss members.
+ */
+export async function afterElection<S extends Pick<Survey, 'copies'>>(
+  survey: () => Promise<S>,
+  pollMs = ELECTION_POLL_MS,
+): Promise<S> {
+  const first = await survey();
+  for (let polls = 0; polls < ELECTION_POLLS && lacksOnlyLeader(first); polls++) {
+    await pause(pollMs);
+    const later = await survey();
+    if (later.copies.some((one) => one.type === 'running' && one.hasLeader)) return later;
+  }
+  return first;
 }
 
 /** Throws if a running member shows that `--data-dir` and `--name` belong to different members. */

@@ -86,6 +86,14 @@ function isServing(copy: MemberCopy, running: readonly MemberCopy[]): boolean {
   return copy.hasLeader && formQuorum(copy, running);
 }
 
+/** Whether the running members are a quorum without a leader, as during an election. */
+export function lacksOnlyLeader({ copies }: Pick<Survey, 'copies'>): boolean {
+  const running = copies.filter((copy): copy is MemberCopy => copy.type === 'running');
+  return (
+    !running.some(({ hasLeader }) => hasLeader) && running.some((one) => formQuorum(one, running))
+  );
+}
+
 function formQuorum(reference: MemberCopy, copies: readonly MemberCopy[]): boolean {
   const voters = reference.members.filter(({ isLearner }) => !isLearner);
   const up = voters.filter(({ id }) =>
