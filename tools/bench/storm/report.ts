@@ -9,7 +9,7 @@ import {
   whole,
 } from '../page.js';
 import { linePlots } from '../plot.js';
-import type { Figures, Point, Results } from '../results.js';
+import { type Figures, OURS, type Point, type Results } from '../results.js';
 import { scenariosOf } from './scenarios.js';
 
 const CHART = { file: 'storm.svg', title: 'Served against offered load' };
@@ -71,8 +71,17 @@ export function tables(results: Scenarios): string[] {
   return paragraphs(...blocks);
 }
 
-function chart(results: Scenarios): string {
+/** Returns the scenarios in which Conclave has at least three valid steps, or all if there are none. */
+function plotted(results: Scenarios): ReturnType<typeof measured> {
   const all = measured(results);
+  const curves = all.filter(({ steps }) => {
+    return steps.filter(({ system, run }) => system === OURS && !run['invalid']).length > 2;
+  });
+  return curves.length > 0 ? curves : all;
+}
+
+function chart(results: Scenarios): string {
+  const all = plotted(results);
   const names = [...new Set(all.flatMap(({ steps }) => steps.map(({ system }) => system)))].sort();
   const panels = all.map(({ title, steps }) => ({
     label: title,
