@@ -125,7 +125,13 @@ test.each([
   const surveys = leaders.map((all) => ({
     copies: all.map(
       (hasLeader, i) =>
-        ({ type: 'running', memberId: BigInt(i + 1), hasLeader, members, epochs }) as MemberCopy,
+        ({
+          type: 'running',
+          memberId: BigInt(i + 1),
+          hasLeader,
+          members,
+          epochs,
+        }) as unknown as MemberCopy,
     ),
   }));
   let calls = 0;

@@ -91,8 +91,8 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
 }
 
 /**
- * Repeats a survey that may have coincided with an election. Without a new leader, the first result is returned,
- * because later ones have less time and can miss members.
+ * Repeats a survey that may have coincided with an election. Without a new leader, the first result is
+ * returned, because later ones have less time and can miss members.
  */
 export async function afterElection<S extends Pick<Survey, 'copies'>>(
   survey: () => Promise<S>,
