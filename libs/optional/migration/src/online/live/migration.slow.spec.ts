@@ -25,6 +25,7 @@ const BACKUP_PORTS = {
 };
 
 class Side extends ApiCluster {
+  isBehindOldGateway = false;
   readonly #events = new EventEmitter();
 
   constructor(features: number[] = []) {
@@ -69,6 +70,9 @@ class Side extends ApiCluster {
   }
 
   #call<Q, R>(method: MethodDescriptor<Q, R>, request: Partial<Q>): R[] {
+    if (this.isBehindOldGateway && method.path === CertificatesService.revoke.path) {
+      throw new ClientError('unknown', 'unknown method', { status: Status.UNIMPLEMENTED });
+    }
     const call = startCall(this.clientPort(this.currentLeader), method, request);
     const message = this.outcome(call);
     if (call.ended?.code === Status.OK) return call.responses;
@@ -164,6 +168,14 @@ describe('revoked certificates', () => {
     const old = new Side([Feature.REVOCATIONS - 1]);
     expect(await run(old, new Side())).not.toContain('revocations');
     expect(await run(new Side(), new Side())).toContain('copying revocations');
+  });
+
+  test('they are copied through a gateway that lacks the RPC', async () => {
+    const [source, target] = [new Side(), new Side()];
+    source.revoke({ serials: ['a1'] });
+    source.isBehindOldGateway = true;
+    await run(source, target);
+    expect(target.revocations.serials).toEqual(['a1']);
   });
 
   test('they are listed, and do not prevent the switch, if the target does not support them', async () => {

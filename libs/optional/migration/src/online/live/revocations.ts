@@ -17,13 +17,16 @@ import { ConclaveTarget } from './conclave-target.js';
 import { type SnapshotTaker, readCurrent } from './source-snapshot.js';
 
 /** No RPC returns the feature number, so this sends an empty revocation, which has no effect. */
-export async function supportsRevocations(cluster: RemoteCluster): Promise<boolean> {
-  const response = await cluster.requestOrNull(
-    CertificatesService.revoke,
-    {},
-    (error) => isUnimplemented(error) || error.message.includes(UPGRADE_NOT_FINALIZED),
-  );
-  return response !== null;
+export async function revocationSupport(
+  cluster: RemoteCluster,
+): Promise<'supported' | 'not-finalized' | 'unimplemented'> {
+  let isNotFinalized = false;
+  const response = await cluster.requestOrNull(CertificatesService.revoke, {}, (error) => {
+    isNotFinalized = error.message.includes(UPGRADE_NOT_FINALIZED);
+    return isNotFinalized || isUnimplemented(error);
+  });
+  if (response !== null) return 'supported';
+  return isNotFinalized ? 'not-finalized' : 'unimplemented';
 }
 
 /** Returns whether the source can have revocations that the target can store. */
@@ -32,7 +35,9 @@ export async function canCopyRevocations(
   target: RemoteCluster,
 ): Promise<boolean> {
   const isConclave = (await ConclaveTarget.stateOf(source)) !== null;
-  return isConclave && (await supportsRevocations(target)) && supportsRevocations(source);
+  if (!isConclave || (await revocationSupport(target)) !== 'supported') return false;
+  // An older gateway lacks the RPC even if its members have revocations.
+  return (await revocationSupport(source)) !== 'not-finalized';
 }
 
 /**
