@@ -60,7 +60,7 @@ export {
   type Assessment,
   type RecoveryContext,
   assessRecovery,
-  lacksOnlyLeader,
+  quorumState,
 } from './recovery/assess-recovery.js';
 export {
   type RecoveryChoice,

@@ -117,6 +117,16 @@ test.each([
     3,
   ],
   ['an election that does not end', [[false, false], [false]], 0, 9],
+  ['an election after which only a minority responds', [[false, false], [true]], 0, 9],
+  [
+    'a leader that only this member reports',
+    [
+      [false, false, true],
+      [true, true, true],
+    ],
+    1,
+    2,
+  ],
   ['a leader', [[true, true]], 0, 1],
   ['a minority', [[false]], 0, 1],
 ])('a survey that finds %s', async (_, leaders, chosen, count) => {
@@ -127,6 +137,7 @@ test.each([
       (hasLeader, i) =>
         ({
           type: 'running',
+          name: `m${i + 1}`,
           memberId: BigInt(i + 1),
           hasLeader,
           members,
@@ -136,7 +147,7 @@ test.each([
   }));
   let calls = 0;
   const next = () => Promise.resolve(surveys[Math.min(calls++, surveys.length - 1)]!);
-  expect(await afterElection(next, 0)).toBe(surveys[chosen]);
+  expect(await afterElection('m3', next, 0)).toBe(surveys[chosen]);
   expect(calls).toBe(count);
 });
 

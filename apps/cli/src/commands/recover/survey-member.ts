@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { NO_PROBE } from '@conclave/base';
-import { type RecoveryContext, type Survey, lacksOnlyLeader } from '@conclave/diagnostics';
+import { type RecoveryContext, type Survey, quorumState } from '@conclave/diagnostics';
 import { findMembers } from '@conclave/discovery/node';
 import { type SeenData, createdWith, readJoinRecord, sharesUrl } from '@conclave/member';
 import type { InitialMember } from '@conclave/node';
@@ -55,10 +55,12 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
   ]);
   const [copy] = directory.copies.filter((one) => one.type !== 'archive');
   const listed = [...configured, ...(copy?.members ?? [])].flatMap(({ peerURLs }) => peerURLs);
+  const archive = backupUrl === '' ? null : { url: backupUrl, keyFile: backupKeyFile || null };
+  // The members are queried last, so that a slow backup neither uses up their time nor outdates their state.
+  const backup = Promise.resolve(await readBackup(archive, new Deadline(TIMEOUT_MS).leftMs));
   const deadline = new Deadline(TIMEOUT_MS);
   const timeouts = { commandTimeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS, deadline };
   const connection = { ...timeouts, endpoints: [], tls: peerTls(config), login: null };
-  const archive = backupUrl === '' ? null : { url: backupUrl, keyFile: backupKeyFile || null };
   const sources = {
     connection,
     peerConnection: connection,
@@ -69,8 +71,7 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
     peerTlsFlags: '--peer-trusted-ca-file, --peer-cert-file and --peer-key-file',
   };
   const stored: StoredCopies = { ...directory, notes: [...directory.notes, ...notes] };
-  const backup = readBackup(archive, deadline.leftMs);
-  const survey = await afterElection(() => findCopies(sources, [], stored, backup));
+  const survey = await afterElection(name, () => findCopies(sources, [], stored, backup));
   const own = copy ?? (isEmpty ? 'empty' : 'unreadable');
   checkOwnDirectory(config, survey, own);
   const hasLeader = survey.copies.some(
@@ -95,14 +96,16 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
  * returned, because later ones have less time and can miss members.
  */
 export async function afterElection<S extends Pick<Survey, 'copies'>>(
+  name: string,
   survey: () => Promise<S>,
   pollMs = ELECTION_POLL_MS,
 ): Promise<S> {
   const first = await survey();
-  for (let polls = 0; polls < ELECTION_POLLS && lacksOnlyLeader(first); polls++) {
+  if (quorumState(first, name) !== 'electing') return first;
+  for (let polls = 0; polls < ELECTION_POLLS; polls++) {
     await pause(pollMs);
     const later = await survey();
-    if (later.copies.some((one) => one.type === 'running' && one.hasLeader)) return later;
+    if (quorumState(later, name) === 'serving') return later;
   }
   return first;
 }

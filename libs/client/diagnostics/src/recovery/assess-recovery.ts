@@ -86,12 +86,20 @@ function isServing(copy: MemberCopy, running: readonly MemberCopy[]): boolean {
   return copy.hasLeader && formQuorum(copy, running);
 }
 
-/** Whether the running members are a quorum without a leader, as during an election. */
-export function lacksOnlyLeader({ copies }: Pick<Survey, 'copies'>): boolean {
+/**
+ * Returns `electing` if the running members are a quorum without a leader. The member `name` does not
+ * count if the others are a quorum, because it may be the first or the last to report a leader.
+ */
+export function quorumState(
+  { copies }: Pick<Survey, 'copies'>,
+  name: string,
+): 'serving' | 'electing' | 'none' {
   const running = copies.filter((copy): copy is MemberCopy => copy.type === 'running');
-  return (
-    !running.some(({ hasLeader }) => hasLeader) && running.some((one) => formQuorum(one, running))
-  );
+  for (const group of [running.filter((copy) => copy.name !== name), running]) {
+    if (group.some((one) => isServing(one, group))) return 'serving';
+    if (group.some((one) => formQuorum(one, group))) return 'electing';
+  }
+  return 'none';
 }
 
 function formQuorum(reference: MemberCopy, copies: readonly MemberCopy[]): boolean {
