@@ -23,7 +23,7 @@ export const DAMAGE_UNIT: Mutant[] = [
   {
     id: '663',
     what: 'a damaged snapshot is installed',
-    tests: 'rocksdb/verify-state.spec',
+    tests: 'rocksdb/verify-state.slow.spec',
     file: `${STORAGE}/member/state-files.ts`,
     find: "verdict.type !== 'intact'",
     replace: "verdict.type === 'unknown'",
@@ -31,7 +31,7 @@ export const DAMAGE_UNIT: Mutant[] = [
   {
     id: '664',
     what: 'a start creates a database over existing tables',
-    tests: 'rocksdb/verify-state.spec',
+    tests: 'rocksdb/verify-state.slow.spec',
     file: `${STORAGE}/rocksdb/open-database.ts`,
     find: 'createIfMissing: isNew',
     replace: 'createIfMissing: true',
@@ -39,7 +39,7 @@ export const DAMAGE_UNIT: Mutant[] = [
   {
     id: '665',
     what: 'a readable state cannot continue without its WAL',
-    tests: 'startup/damaged-directory.spec',
+    tests: 'startup/damaged-directory.slow.spec',
     file: `${STORAGE}/inspect/read-directory.ts`,
     find: '!identity || isOtherLog',
     replace: '!identity || !disk || isOtherLog',
