@@ -7,17 +7,17 @@ import { installEtcd } from './etcd.js';
 import { GateRecord } from './gate-record.js';
 import { GATE_PARTS } from './gate.js';
 import { installNats } from './nats.js';
-import { Pipeline } from './pipeline.js';
+import { Pipeline, inPairs } from './pipeline.js';
 import { installCondaPackages, installDebianPackages } from './prerequisites.js';
 import { installSchemathesis } from './schemathesis.js';
 import { chooseSeed } from './seeds.js';
-import { type Selection, selectParts, usage } from './selection.js';
+import { type Selection, groupParts, selectParts, usage } from './selection.js';
 
-function installPrograms(pipeline: Pipeline, { needsOlderEtcd }: Selection): void {
+function installPrograms(pipeline: Pipeline, { needsAllPrograms }: Selection): void {
   pipeline.once('install Debian packages', installDebianPackages);
   pipeline.once('install conda-forge packages', installCondaPackages);
-  pipeline.once('install Schemathesis', installSchemathesis);
-  pipeline.once('build etcd', () => installEtcd(needsOlderEtcd));
+  if (needsAllPrograms) pipeline.once('install Schemathesis', installSchemathesis);
+  pipeline.once('build etcd', () => installEtcd(needsAllPrograms));
   pipeline.once('build NATS', () => installNats(NEWEST_NATS));
   pipeline.once('build the checkers', installCheckers);
 }
@@ -31,9 +31,11 @@ async function main(selection: Selection, gate: GateRecord | null): Promise<void
   // A cached result would not show that this run passed.
   const pipeline = new Pipeline(ROOT, ['--skip-nx-cache']);
   if (parts.some((part) => part.needsTestPrograms !== false)) installPrograms(pipeline, selection);
-  for (const part of parts) {
-    const result = await pipeline.part(part.name, () => part.run(pipeline));
-    gate?.add({ part: part.name, ...result });
+  for (const group of groupParts(parts)) {
+    await inPairs(group, async (part) => {
+      const result = await pipeline.part(part.name, () => part.run(pipeline));
+      gate?.add({ part: part.name, ...result });
+    });
   }
   if (omitted.length > 0) pipeline.skip('other parts', omitted);
   const { summary, exitCode } = pipeline.finish();

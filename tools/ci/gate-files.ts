@@ -29,6 +29,7 @@ const RELEASES = [
   'release/exported-files',
   'release/feature-upgrade',
   'release/install',
+  'release/reversible-upgrade',
   'release/rolling-upgrade',
   'release/test-server',
   'tls/running-cluster',
@@ -41,6 +42,7 @@ const FAULTS = [
   'chaos/damage-matrix',
   'chaos/failpoints',
   'chaos/faults',
+  'chaos/kill-rounds',
   'cli/locks-and-pipes',
   'cluster/corruption',
   'discovery/stalled-bootstrap',
@@ -56,30 +58,57 @@ const OUTSIDE_PROGRAMS = [
   'backup/s3',
   'console/access',
   'console/accessibility',
+  'console/certificates',
+  'console/cluster-activity',
+  'console/history',
   'console/live',
   'console/members',
   'ecosystem/patroni',
   'feed/replicated-stream',
   'kubernetes/control-plane',
   'kubernetes/rollback',
+  'kubernetes/storage-calls',
+];
+
+/** Repeat a feature with another method of discovery, with certificates or over slow links. */
+const SETTINGS = [
+  'discovery/conclave-members',
+  'discovery/current-members',
+  'gateway/distant-links',
+  'membership/auto-join-discovery',
+  'tls/auto-join',
+  'tls/replicated-revocation',
 ];
 
 /** Unit tests that repeat a scenario for many seeds, loads or points of failure. */
 const UNIT_TESTS = [
+  'apps/cli/src/commands/apply/apply',
   'apps/cli/src/commands/certs/ca-rotation',
   'apps/cli/src/commands/compose/renewal',
+  'apps/gateway/src/access-matrix-pages',
   'apps/gateway/src/lock-cleanup',
+  'apps/gateway/src/read-storm',
+  'libs/client/sdk/src/recipes/recovery',
   'libs/client/sdk/src/recipes/simulation',
   'libs/core/base/src/scheduling/storms',
+  'libs/core/server/member/src/startup/decide',
   'libs/core/server/replica/src/storage/snapshot-installer',
+  'libs/core/transport/sockets/src/tls/verify-peer',
+  'libs/optional/auto-join/admission/src/admission',
   'libs/optional/http-api/src/contract',
+  'libs/optional/http-api/src/plain/event-route',
+  'libs/test-support/sim/src/cluster/accidents/accidents',
+  'libs/test-support/sim/src/cluster/archive/archive',
+  'libs/test-support/sim/src/cluster/archive/restores',
   'libs/test-support/sim/src/cluster/crash-points',
   'libs/test-support/sim/src/cluster/placement',
+  'libs/test-support/sim/src/cluster/run-cluster',
+  'libs/test-support/sim/src/cluster/storm/storm',
 ];
 
 export const GATE_FILES = [
   ...UNIT_TESTS.map((name) => `${name}.slow.spec.ts`),
-  ...[PROCEDURES, RELEASES, FAULTS, OUTSIDE_PROGRAMS]
+  ...[PROCEDURES, RELEASES, FAULTS, OUTSIDE_PROGRAMS, SETTINGS]
     .flat()
     .map((name) => `apps/e2e/src/${name}.spec.ts`),
 ];

@@ -13,6 +13,7 @@ import {
   runEndToEnd,
   runFiles,
   runUnitTests,
+  useNode,
 } from './parts.js';
 import type { Pipeline } from './pipeline.js';
 import { installContainerPackages, installFileSystemPackages } from './prerequisites.js';
@@ -49,31 +50,36 @@ export const OLDEST_NODE_E2E_TESTS = [
 /** The one-host guide covers revocations and the replacement of the CA. */
 const HOST_STEPS = 'bootstrap,upgrade,backup,replace-data,lose-quorum,restore-backup';
 const HELM_SCENARIOS = 'delete-pod,wipe,scale,upgrade,lost-quorum,restore-file';
+const DEPLOY_TEST = 'tools/system-tests/deploy/main.ts';
 const STORM = 'npm run -s bench -- storm --multiples 2 --step-seconds 15';
 
-export function testDeployments(pipeline: Pipeline, ...flags: string[]): void {
-  runCommands(pipeline, ...flags.map((one) => `npm run -s deploy:test -- ${one}`));
+function buildAndRun(pipeline: Pipeline, line: string): Promise<void> {
+  build(pipeline);
+  return pipeline.concurrentCommand(line, useNode(pipeline, SHIPPED_NODE));
 }
 
-export function testPowerCuts(pipeline: Pipeline, cuts: number): void {
+/** `npm run deploy:test` would rewrite `dist/` while another part uses it. */
+function testDeployment(pipeline: Pipeline, flags: string): Promise<void> {
+  return buildAndRun(pipeline, `node tools/run.cjs ${DEPLOY_TEST} ${flags}`);
+}
+
+export function testPowerCuts(pipeline: Pipeline, cuts: number): Promise<void> {
   pipeline.step('install the file system tools', installFileSystemPackages);
-  build(pipeline);
-  runCommands(
+  return buildAndRun(
     pipeline,
     `CONCLAVE_E2E=1 POWER_CUTS=${cuts} unshare --mount npx jest --verbose chaos/power-cuts`,
   );
 }
 
 /** The tests run in a network namespace that contains only their own hosts. */
-function testSystemd(pipeline: Pipeline): void {
+function testSystemd(pipeline: Pipeline): Promise<void> {
   const root = path.join(temporaryFolder(), 'debian');
   const packages = 'systemd,libatomic1,openssl,openssh-client,openssh-server';
   pipeline.step('install the container tools', installContainerPackages);
-  build(pipeline);
-  runCommands(
+  return buildAndRun(
     pipeline,
-    `mmdebstrap --variant=apt --include=${packages} bookworm ${root}`,
-    `CONCLAVE_E2E=1 SYSTEMD_ROOT=${root} unshare --net npx jest --verbose docs/production`,
+    `mmdebstrap --variant=apt --include=${packages} bookworm ${root} && ` +
+      `CONCLAVE_E2E=1 SYSTEMD_ROOT=${root} unshare --net npx jest --verbose docs/production`,
   );
 }
 
@@ -107,29 +113,6 @@ export const GATE_PARTS: readonly Part[] = [
     },
   },
   {
-    name: 'systemd',
-    summary: 'The production and emergency pages on hosts that run systemd',
-    run: testSystemd,
-  },
-  {
-    name: 'compose',
-    summary: 'The upgrade and the Compose guides, on one host and on three',
-    variables: DOCKER,
-    run: (pipeline) =>
-      testDeployments(pipeline, '--guide --once', `--hosts --seed 1 --only ${HOST_STEPS}`),
-  },
-  {
-    name: 'helm',
-    summary: 'The core scenarios of the Helm chart',
-    needsTestPrograms: false,
-    variables: KUBERNETES,
-    run: (pipeline) =>
-      testDeployments(
-        pipeline,
-        `--helm $HELM_TEST_FLAGS --profiles secure --scenarios ${HELM_SCENARIOS} --ignore-time-limits`,
-      ),
-  },
-  {
     name: 'storms',
     summary: 'Storms at twice the capacity, which must cost no lease and cause no election',
     run(pipeline) {
@@ -141,9 +124,43 @@ export const GATE_PARTS: readonly Part[] = [
       );
     },
   },
+  // Longest first.
+  {
+    name: 'compose',
+    summary: 'The upgrade and the Compose guide on one host',
+    mostlyWaits: true,
+    variables: DOCKER,
+    run: (pipeline) => testDeployment(pipeline, '--guide --once'),
+  },
+  {
+    name: 'three-hosts',
+    summary: 'The upgrade, the backup and the recoveries of the Compose guide for three hosts',
+    mostlyWaits: true,
+    variables: DOCKER,
+    run: (pipeline) => testDeployment(pipeline, `--hosts --seed 1 --only ${HOST_STEPS}`),
+  },
+  {
+    name: 'helm',
+    summary: 'The core scenarios of the Helm chart',
+    mostlyWaits: true,
+    needsTestPrograms: false,
+    variables: KUBERNETES,
+    run: (pipeline) =>
+      testDeployment(
+        pipeline,
+        `--helm $HELM_TEST_FLAGS --profiles secure --scenarios ${HELM_SCENARIOS} --ignore-time-limits`,
+      ),
+  },
+  {
+    name: 'systemd',
+    summary: 'The production and emergency pages on hosts that run systemd',
+    mostlyWaits: true,
+    run: testSystemd,
+  },
   {
     name: 'power-cuts',
     summary: 'A few power cuts and write errors on ext4 and XFS',
+    mostlyWaits: true,
     needsTestPrograms: false,
     run: (pipeline) => testPowerCuts(pipeline, 3),
   },

@@ -9,7 +9,7 @@ import {
   nodePath,
   nodeVariables,
 } from './node-versions.js';
-import type { Pipeline } from './pipeline.js';
+import { type Pipeline, inPairs } from './pipeline.js';
 import { saveFailedSeed, savedSeeds } from './seeds.js';
 
 export interface Part {
@@ -17,6 +17,8 @@ export interface Part {
   readonly summary: string;
   /** False if it needs none of the programs that CI installs for tests, and so no Debian system. */
   readonly needsTestPrograms?: boolean;
+  /** It spends most of its time waiting for restarts, so another such part may run beside it. */
+  readonly mostlyWaits?: true;
   /** The part is skipped unless these variables are set. The values describe them. */
   readonly variables?: Readonly<Record<string, string>>;
   run(pipeline: Pipeline): void | Promise<void>;
@@ -137,7 +139,8 @@ export const PARTS: readonly Part[] = [
     summary: 'Simulations with fixed seeds, a determinism check and a sample of mutants',
     run(pipeline) {
       useNode(pipeline, OLDEST_NODE);
-      return pipeline.commandsInPairs(simulations(), useNode(pipeline, SHIPPED_NODE));
+      const env = useNode(pipeline, SHIPPED_NODE);
+      return inPairs(simulations(), (line) => pipeline.concurrentCommand(line, env));
     },
   },
   {

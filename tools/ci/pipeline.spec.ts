@@ -1,7 +1,7 @@
 import * as path from 'node:path';
 import { TestWorkspace } from '../testing/workspace.js';
 import { ROOT, readText, writeAtomically } from '../workspace/files.js';
-import { DURATIONS_FOLDER, Pipeline } from './pipeline.js';
+import { DURATIONS_FOLDER, Pipeline, inPairs } from './pipeline.js';
 import { RESULTS_FOLDER, writeResults } from './test-results.js';
 
 const PASSED = { passed: 2, failed: [], skipped: ['a'] };
@@ -56,8 +56,17 @@ test('the summary lists the cases that a command skips', () => {
 
 test('commands that run in pairs count as one test each', async () => {
   const pipeline = new Pipeline(new TestWorkspace().root, []);
-  await pipeline.commandsInPairs(['true', 'exit 3', '[ "$A" = b ]'], { A: 'b' });
+  const lines = ['true', 'exit 3', '[ "$A" = b ]'];
+  await inPairs(lines, (line) => pipeline.concurrentCommand(line, { A: 'b' }));
   expect(pipeline.finish().summary).toMatch(/failed: exit 3\n2 passed, 1 failed, 0 skipped$/);
+});
+
+test('parts that run at the same time keep their results apart', async () => {
+  const pipeline = new Pipeline(new TestWorkspace().root, []);
+  pipeline.shell('mkfifo pipe');
+  const run = (line: string) => pipeline.part('part', () => pipeline.concurrentCommand(line, {}));
+  const results = await Promise.all([run('cat pipe'), run('echo > pipe; false')]);
+  expect(results).toMatchObject([{ hasPassed: true }, { hasPassed: false }]);
 });
 
 test('a part reports its own results, and records its files longest first', async () => {

@@ -1,5 +1,7 @@
-/** Runs stages one after another, even after a failure, and adds up their results. */
+/** Runs stages, even after a failure, and adds up their results. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { execFile, spawnSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { type JestRun, spawnJest, summarize } from '../jest/spawn-jest.js';
@@ -31,11 +33,31 @@ function oneResult(name: string, ok: boolean): TestResults {
   return { passed: ok ? 1 : 0, failed: ok ? [] : [name], skipped: [] };
 }
 
+function commandResult(name: string, ok: boolean, skippedFile: string): TestResults {
+  const skipped = fs.readFileSync(skippedFile, 'utf8').split('\n').slice(0, -1);
+  fs.rmSync(skippedFile);
+  return { ...oneResult(name, ok), skipped };
+}
+
+/** Calls `run` for each item in order, with two calls in progress. */
+export async function inPairs<T>(
+  items: readonly T[],
+  run: (item: T) => Promise<void>,
+): Promise<void> {
+  const queue = items.values();
+  const work = async (): Promise<void> => {
+    for (const item of queue) await run(item);
+  };
+  await Promise.all([work(), work()]);
+}
+
 export class Pipeline {
   readonly root: string;
   readonly #nxFlags: readonly string[];
   readonly #stages: Stage[] = [];
   readonly #partLines: string[] = [];
+  /** The results of the calling part. Two parts can run at the same time. */
+  readonly #partResults = new AsyncLocalStorage<TestResults[]>();
   /** A shared preparation has failed, so later parts may test an earlier build. */
   #isUnprepared = false;
 
@@ -50,9 +72,10 @@ export class Pipeline {
     run: () => void | Promise<void>,
   ): Promise<{ hasPassed: boolean; seconds: number }> {
     process.stdout.write(`==== part ${name}\n`);
-    const [startMs, first] = [Date.now(), this.#stages.length];
-    await run();
-    const results = mergeResults(this.#stages.slice(first).map((stage) => stage.results));
+    const startMs = Date.now();
+    const own: TestResults[] = [];
+    await this.#partResults.run(own, run);
+    const results = mergeResults(own);
     const line = `part ${name} (${secondsSince(startMs)} s): ${formatCounts(results)}`;
     process.stdout.write(`==== ${line}\n`);
     this.#partLines.push(line);
@@ -90,35 +113,24 @@ export class Pipeline {
    */
   command(line: string, variables: Variables): boolean {
     const { failed } = this.#stage(line, () => {
-      const file = path.join(this.root, `.nx/skipped.${process.pid}.txt`);
-      writeAtomically(file, '');
+      const file = this.#createSkippedFile();
       const ok = this.shell(line, { ...variables, [SKIPPED_FILE_VARIABLE]: file });
-      const skipped = fs.readFileSync(file, 'utf8').split('\n').slice(0, -1);
-      fs.rmSync(file);
-      return { ...oneResult(line, ok), skipped };
+      return commandResult(line, ok, file);
     });
     return failed.length === 0;
   }
 
-  /** Runs shell commands two at a time. Each counts as one test, and prints its output at its end. */
-  async commandsInPairs(lines: readonly string[], variables: Variables): Promise<void> {
-    const env = { ...process.env, ...variables };
+  /** Like `command`, but other commands may run meanwhile, so the output is printed at the end. */
+  concurrentCommand(name: string, variables: Variables): Promise<void> {
+    const [startMs, file] = [Date.now(), this.#createSkippedFile()];
+    const env = { ...process.env, ...variables, [SKIPPED_FILE_VARIABLE]: file };
     const options = { cwd: this.root, env, maxBuffer: OUTPUT_BYTES_MAX };
-    const run = (name: string): Promise<void> =>
-      new Promise((resolve) => {
-        const startMs = Date.now();
-        execFile('sh', ['-c', name], options, (error, stdout, stderr) => {
-          process.stdout.write(`== ${name}\n${stdout}${stderr}`);
-          const results = oneResult(name, error === null);
-          this.#stages.push({ name, seconds: secondsSince(startMs), results });
-          resolve();
-        });
-      });
-    const queue = lines.values();
-    const work = async (): Promise<void> => {
-      for (const line of queue) await run(line);
-    };
-    await Promise.all([work(), work()]);
+    return new Promise<boolean>((resolve) => {
+      execFile('sh', ['-c', name], options, (error, stdout, stderr) => {
+        process.stdout.write(`== ${name}\n${stdout}${stderr}`);
+        resolve(error === null);
+      }).stdin?.end();
+    }).then((ok) => this.#record(name, startMs, commandResult(name, ok, file)));
   }
 
   /** Runs Jest, counts its tests and returns the failed files. The stage fails if no test ran. */
@@ -162,8 +174,19 @@ export class Pipeline {
     process.stdout.write(`== ${name}\n`);
     const startMs = Date.now();
     const results = run();
-    this.#stages.push({ name, seconds: secondsSince(startMs), results });
+    this.#record(name, startMs, results);
     return results;
+  }
+
+  #record(name: string, startMs: number, results: TestResults): void {
+    this.#stages.push({ name, seconds: secondsSince(startMs), results });
+    this.#partResults.getStore()?.push(results);
+  }
+
+  #createSkippedFile(): string {
+    const file = path.join(this.root, `.nx/skipped.${randomUUID()}.txt`);
+    writeAtomically(file, '');
+    return file;
   }
 
   #runTargets(targets: readonly string[], variables: Variables): boolean {

@@ -8,7 +8,7 @@ import { OLDER_ETCDS, etcdFolder } from '../../apps/e2e/src/testing/etcd/release
 import { OLDER_NATS } from '../../apps/e2e/src/testing/feed/nats-releases.js';
 import { ROOT, listFiles, readText } from '../workspace/files.js';
 import { installEtcd } from './etcd.js';
-import { DOCKER, KUBERNETES, testDeployments, testPowerCuts } from './gate.js';
+import { DOCKER, KUBERNETES, testPowerCuts } from './gate.js';
 import { installNats } from './nats.js';
 import { OLDEST_NODE, SHIPPED_NODE, nodePath } from './node-versions.js';
 import { type Part, build, runCommands, runEndToEnd, runFiles, useNode } from './parts.js';
@@ -67,6 +67,10 @@ export function exhaustiveFiles(): string[] {
 /** Returns the test files whose cases depend on FRESH_SEED. */
 export function randomFiles(): string[] {
   return testFilesWith(/\btestSeed\(|'FRESH_SEED'|\/testing\/fuzz\.js'/);
+}
+
+function testDeployments(pipeline: Pipeline, ...flags: string[]): void {
+  runCommands(pipeline, ...flags.map((one) => `npm run -s deploy:test -- ${one}`));
 }
 
 function testKubeadm(pipeline: Pipeline): void {

@@ -76,9 +76,9 @@ test('the search finds the random tests', () => {
 test('the regular simulations use no fresh seeds, and those of the search do', async () => {
   const pipeline = new Pipeline(ROOT, []);
   jest.spyOn(pipeline, 'once').mockReturnValue();
-  const pairs = jest.spyOn(pipeline, 'commandsInPairs').mockResolvedValue();
+  const commands = jest.spyOn(pipeline, 'concurrentCommand').mockResolvedValue();
   await PARTS.find(({ name }) => name === 'simulation')?.run(pipeline);
-  expect(pairs.mock.calls[0]?.[0].join()).toMatch(/^(?!.*--fresh).*--seeds/);
+  expect(commands.mock.calls.map(([line]) => line).join()).toMatch(/^(?!.*--fresh).*--seeds/);
   expect((await runPart(SEARCHES, 'simulations', ROOT)).commands[0]?.[0]).toContain('--fresh');
 });
 

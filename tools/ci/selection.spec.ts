@@ -6,7 +6,7 @@ import { GATE_PARTS, OLDEST_NODE_E2E_TESTS, RUNTIME_UNIT_TESTS } from './gate.js
 import { OLDEST_NODE, SHIPPED_NODE, SMOKE_TESTED_NODES } from './node-versions.js';
 import { Pipeline } from './pipeline.js';
 import { SEARCHES, exhaustiveFiles, searchFor } from './searches.js';
-import { selectParts } from './selection.js';
+import { groupParts, selectParts } from './selection.js';
 
 const SPECS = ['libs', 'apps']
   .flatMap((folder) => listFiles(ROOT, folder))
@@ -31,6 +31,15 @@ test('the gate includes the regular parts, and fails a part that cannot run', as
   expect(await pipeline.part('helm', () => helm?.run(pipeline))).toMatchObject({
     hasPassed: false,
   });
+});
+
+test('only adjacent parts that mostly wait share the machine', () => {
+  const parts = selectParts(
+    ['--gate', 'e2e', 'storms', 'helm', 'systemd', 'unit', 'compose'],
+    {},
+  )?.parts;
+  const groups = groupParts(parts ?? []).map((group) => group.map(({ name }) => name).join());
+  expect(groups).toEqual(['e2e', 'storms', 'helm,systemd', 'unit', 'compose']);
 });
 
 test('a complete regular run lists the other parts as skipped', () => {

@@ -14,7 +14,8 @@ export interface Selection {
   readonly isGate: boolean;
   /** The commands of the other parts, which a complete regular run lists as skipped. */
   readonly omitted: readonly string[];
-  readonly needsOlderEtcd: boolean;
+  /** False if CI's own parts run, which need neither older etcd releases nor Schemathesis. */
+  readonly needsAllPrograms: boolean;
 }
 
 const FLAGS = ['--gate', '--search', '--no-skip', '--help'];
@@ -52,8 +53,19 @@ export function selectParts(args: readonly string[], env = process.env): Selecti
     isSearch,
     isGate,
     omitted: isComplete && all === PARTS ? OTHER_PARTS : [],
-    needsOlderEtcd: all !== PARTS || files.length > 0 || savedSeeds(ROOT).length > 0,
+    needsAllPrograms: all !== PARTS || files.length > 0 || savedSeeds(ROOT).length > 0,
   };
+}
+
+/** Adjacent parts that mostly wait form one group, and may run at the same time. Any other runs alone. */
+export function groupParts(parts: readonly Part[]): Part[][] {
+  const groups: Part[][] = [];
+  for (const part of parts) {
+    const last = groups.at(-1);
+    if (part.mostlyWaits && last?.[0]?.mostlyWaits) last.push(part);
+    else groups.push([part]);
+  }
+  return groups;
 }
 
 /** Replaces a part that lacks one of its variables with one that reports the reason. */
