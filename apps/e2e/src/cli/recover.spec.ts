@@ -76,6 +76,14 @@ test('the only member continues once, unless it may need another recovery', asyn
   expect(await outcome()).toBe('continues alone');
 });
 
+test('a needless recovery explains every other risk that its override accepts', async () => {
+  cluster.startMember(member);
+  await healthy(member);
+  const { stdout } = await recover('rejoin --dry-run', member);
+  await member.process.stop();
+  expect(stdout).toMatch(/add --accept needless,no-quorum\nwarning \(no-quorum\): no quorum/);
+});
+
 test('a restore names compression, and accepts the flag that it advises', async () => {
   const file = join(cluster.directory, 'backup');
   cluster.startMember(member);

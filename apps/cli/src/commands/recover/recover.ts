@@ -373,6 +373,9 @@ class Recovery {
       out.print(
         `nothing to do: ${needless.text}. If ${this.#config.name} is stopped, start it as usual. To proceed anyway, add ${override}`,
       );
+      for (const { risk, text, isNeedless } of open) {
+        if (!isNeedless) out.print(`warning (${risk}): ${text}`);
+      }
       return 0;
     }
     out.print(`effect: at its next start, ${this.#config.name} ${effect}`);
