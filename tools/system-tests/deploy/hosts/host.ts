@@ -59,6 +59,7 @@ export class Host {
   }
 
   async boot(): Promise<void> {
+    if (this.#engine !== null) throw new Error(`${this.address} is already running`);
     const at = (name: string): string => path.join(this.#folder, name);
     await shell(`ip link set host${this.number} up`);
     const log = fs.openSync(at('engine.log'), 'a');
@@ -91,7 +92,8 @@ export class Host {
     await shell(`ip link set host${this.number} down`);
     const list = "docker ps -q | xargs -r docker inspect -f '{{.State.Pid}}'";
     const pids = (await this.shell(list, '.')).split('\n').filter((pid) => Number(pid) > 1);
-    const exited = once(engine, 'exit');
+    const isRunning = engine.exitCode === null && engine.signalCode === null;
+    const exited = isRunning && once(engine, 'exit');
     engine.kill('SIGTERM');
     await shell(`kill -KILL ${pids.join(' ')} || true`);
     await exited;

@@ -283,7 +283,7 @@ async function removeRunningHost(site: Site): Promise<void> {
 
 async function loseQuorum(site: Site): Promise<void> {
   const [survivor, second, third] = hostsOf(site);
-  const [returned] = site.all as [Host];
+  const lostEarlier = site.all.find((host) => !site.hosts.includes(host));
   const { count } = site.ledger;
   await site.ledger.more(20, 300);
   await Promise.all([second.powerOff(), third.powerOff()]);
@@ -291,7 +291,8 @@ async function loseQuorum(site: Site): Promise<void> {
   await survivor.shell(site.script(heading));
   site.ledger.forgetAfter(count);
   await site.ledger.more(5, 120);
-  await returned.boot();
+  await lostEarlier?.boot();
+  const returned = lostEarlier ?? (await site.createHost(4));
   const added = await site.createHost(5);
   site.editEnv((text) =>
     text.replaceAll(second.address, returned.address).replaceAll(third.address, added.address),
