@@ -128,21 +128,21 @@ export const GATE_PARTS: readonly Part[] = [
   {
     name: 'compose',
     summary: 'The upgrade and the Compose guide on one host',
-    mostlyWaits: true,
+    runsInPairs: true,
     variables: DOCKER,
-    run: (pipeline) => testDeployment(pipeline, '--guide --once'),
+    run: (pipeline) => testDeployment(pipeline, '--guide --once --seed 1'),
   },
   {
     name: 'three-hosts',
     summary: 'The upgrade, the backup and the recoveries of the Compose guide for three hosts',
-    mostlyWaits: true,
+    runsInPairs: true,
     variables: DOCKER,
     run: (pipeline) => testDeployment(pipeline, `--hosts --seed 1 --only ${HOST_STEPS}`),
   },
   {
     name: 'helm',
     summary: 'The core scenarios of the Helm chart',
-    mostlyWaits: true,
+    runsInPairs: true,
     needsTestPrograms: false,
     variables: KUBERNETES,
     run: (pipeline) =>
@@ -154,13 +154,13 @@ export const GATE_PARTS: readonly Part[] = [
   {
     name: 'systemd',
     summary: 'The production and emergency pages on hosts that run systemd',
-    mostlyWaits: true,
+    runsInPairs: true,
     run: testSystemd,
   },
   {
     name: 'power-cuts',
     summary: 'A few power cuts and write errors on ext4 and XFS',
-    mostlyWaits: true,
+    runsInPairs: true,
     needsTestPrograms: false,
     run: (pipeline) => testPowerCuts(pipeline, 3),
   },

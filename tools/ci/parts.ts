@@ -17,8 +17,8 @@ export interface Part {
   readonly summary: string;
   /** False if it needs none of the programs that CI installs for tests, and so no Debian system. */
   readonly needsTestPrograms?: boolean;
-  /** It spends most of its time waiting for restarts, so another such part may run beside it. */
-  readonly mostlyWaits?: true;
+  /** It often waits for restarts, so another such part may run beside it. */
+  readonly runsInPairs?: true;
   /** The part is skipped unless these variables are set. The values describe them. */
   readonly variables?: Readonly<Record<string, string>>;
   run(pipeline: Pipeline): void | Promise<void>;

@@ -33,7 +33,7 @@ test('the gate includes the regular parts, and fails a part that cannot run', as
   });
 });
 
-test('only adjacent parts that mostly wait share the machine', () => {
+test('only adjacent parts that run in pairs share the machine', () => {
   const parts = selectParts(
     ['--gate', 'e2e', 'storms', 'helm', 'systemd', 'unit', 'compose'],
     {},

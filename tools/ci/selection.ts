@@ -57,12 +57,12 @@ export function selectParts(args: readonly string[], env = process.env): Selecti
   };
 }
 
-/** Adjacent parts that mostly wait form one group, and may run at the same time. Any other runs alone. */
+/** Adjacent parts that run in pairs form one group. Any other part runs alone. */
 export function groupParts(parts: readonly Part[]): Part[][] {
   const groups: Part[][] = [];
   for (const part of parts) {
     const last = groups.at(-1);
-    if (part.mostlyWaits && last?.[0]?.mostlyWaits) last.push(part);
+    if (part.runsInPairs && last?.[0]?.runsInPairs) last.push(part);
     else groups.push([part]);
   }
   return groups;

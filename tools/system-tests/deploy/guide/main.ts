@@ -25,7 +25,7 @@ const INTERRUPT_MS_MAX = 30_000;
 const FLAGS = {
   guide: [false, 'Selects this test'],
   seed: [0, 'Selects the order and the interruptions of the second pass; 0 picks a seed'],
-  once: [false, 'Omit the second pass'],
+  once: [false, 'Only follow the guide: omit the withdrawal scenario and the second pass'],
   only: ['', 'Comma-separated headings of the sections to follow'],
   from: [PREVIOUS_RELEASE as string, 'The commit of the previous release'],
   image: ['', 'The image of the previous release, instead of building it'],
@@ -128,7 +128,7 @@ async function testGuide(flags: Flags): Promise<void> {
     await step(stack, 'Upgrade', { run: () => upgrade(stack, flags) });
     await step(stack, "Follow doctor's advice", { run: followDoctor });
     for (const heading of headings) await step(stack, heading, SECTIONS[heading] as Section);
-    if (stack.isSecure)
+    if (stack.isSecure && !flags.once)
       await step(stack, 'Withdraw access', {
         run: () => withdrawAccess(stack, flags),
         isOutage: true,
