@@ -41,6 +41,13 @@ const hostsOf = (site: Site) => site.hosts as [Host, Host, Host];
 const accepting = (risks: string) => (script: string) =>
   script.replace('recover restore', `$& --accept ${risks}`);
 
+/** Matches whole addresses, because that of the S3 server begins like a host's. */
+function replaceAddress(site: Site, lost: Host, added: Host): void {
+  site.editEnv((text) =>
+    text.replace(/[\d.]+/g, (one) => (one === lost.address ? added.address : one)),
+  );
+}
+
 async function rollOut(site: Site): Promise<void> {
   for (const host of site.hosts) await site.copyTo(host);
   await site.followOnAll(UPDATE, 1);
@@ -106,7 +113,7 @@ async function replaceHost(site: Site): Promise<void> {
     /nothing was removed[^]*exit code [1-9]/,
   );
   const added = await site.createHost(4);
-  site.editEnv((text) => text.replaceAll(lost.address, added.address));
+  replaceAddress(site, lost, added);
   await site.copyTo(added);
   await added.shell(site.script(REPLACE, 1));
   site.hosts = [second, third, added];
@@ -294,9 +301,8 @@ async function loseQuorum(site: Site): Promise<void> {
   await lostEarlier?.boot();
   const returned = lostEarlier ?? (await site.createHost(4));
   const added = await site.createHost(5);
-  site.editEnv((text) =>
-    text.replaceAll(second.address, returned.address).replaceAll(third.address, added.address),
-  );
+  replaceAddress(site, second, returned);
+  replaceAddress(site, third, added);
   site.hosts = [survivor, returned, added];
   for (const host of site.hosts) await site.copyTo(host);
   await survivor.shell(site.script(heading, 1));
