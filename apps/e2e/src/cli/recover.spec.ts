@@ -81,7 +81,9 @@ test('a needless recovery explains every other risk that its override accepts', 
   await healthy(member);
   const { stdout } = await recover('rejoin --dry-run', member);
   await member.process.stop();
-  expect(stdout).toMatch(/add --accept needless,no-quorum\nwarning \(no-quorum\): no quorum/);
+  expect(stdout).toMatch(
+    /add --accept needless,no-quorum\nif you proceed \(no-quorum\): no quorum/,
+  );
 });
 
 test('a restore names compression, and accepts the flag that it advises', async () => {

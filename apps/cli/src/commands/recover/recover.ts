@@ -374,7 +374,7 @@ class Recovery {
         `nothing to do: ${needless.text}. If ${this.#config.name} is stopped, start it as usual. To proceed anyway, add ${override}`,
       );
       for (const { risk, text, isNeedless } of open) {
-        if (!isNeedless) out.print(`warning (${risk}): ${text}`);
+        if (!isNeedless) out.print(`if you proceed (${risk}): ${text}`);
       }
       return 0;
     }
