@@ -29,7 +29,6 @@ const RELEASES = [
   'release/exported-files',
   'release/feature-upgrade',
   'release/install',
-  'release/reversible-upgrade',
   'release/rolling-upgrade',
   'release/test-server',
   'tls/running-cluster',
