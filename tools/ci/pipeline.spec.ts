@@ -61,6 +61,16 @@ test('commands that run in pairs count as one test each', async () => {
   expect(pipeline.finish().summary).toMatch(/failed: exit 3\n2 passed, 1 failed, 0 skipped$/);
 });
 
+test('a concurrent command prints its output before it ends', async () => {
+  const pipeline = new Pipeline(new TestWorkspace().root, []);
+  pipeline.shell('mkfifo pipe');
+  const write = jest.spyOn(process.stdout, 'write').mockImplementation((text) => {
+    return text !== '[1] waiting\n' || pipeline.shell('echo resumed > pipe');
+  });
+  await pipeline.concurrentCommand('echo waiting >&2; cat pipe', {});
+  expect(write).toHaveBeenCalledWith('[1] resumed\n');
+});
+
 test('parts that run at the same time keep their results apart', async () => {
   const pipeline = new Pipeline(new TestWorkspace().root, []);
   pipeline.shell('mkfifo pipe');

@@ -1,9 +1,11 @@
 /** Runs stages, even after a failure, and adds up their results. */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { execFile, spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { createInterface } from 'node:readline';
 import { type JestRun, spawnJest, summarize } from '../jest/spawn-jest.js';
 import { writeAtomically } from '../workspace/files.js';
 import { SKIPPED_FILE_VARIABLE } from './skipped.js';
@@ -17,7 +19,6 @@ import {
 
 /** Has one file for each part, with the duration of each of its test files. */
 export const DURATIONS_FOLDER = 'dist/test-durations';
-const OUTPUT_BYTES_MAX = 64 << 20;
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -60,6 +61,7 @@ export class Pipeline {
   readonly #partResults = new AsyncLocalStorage<TestResults[]>();
   /** A shared preparation has failed, so later parts may test an earlier build. */
   #isUnprepared = false;
+  #concurrentCommands = 0;
 
   constructor(root: string, nxFlags: readonly string[]) {
     this.root = root;
@@ -120,17 +122,18 @@ export class Pipeline {
     return failed.length === 0;
   }
 
-  /** Like `command`, but other commands may run meanwhile, so the output is printed at the end. */
-  concurrentCommand(name: string, variables: Variables): Promise<void> {
+  /** Like `command`, but other commands may run meanwhile, so each line starts with a number. */
+  async concurrentCommand(name: string, variables: Variables): Promise<void> {
     const [startMs, file] = [Date.now(), this.#createSkippedFile()];
     const env = { ...process.env, ...variables, [SKIPPED_FILE_VARIABLE]: file };
-    const options = { cwd: this.root, env, maxBuffer: OUTPUT_BYTES_MAX };
-    return new Promise<boolean>((resolve) => {
-      execFile('sh', ['-c', name], options, (error, stdout, stderr) => {
-        process.stdout.write(`== ${name}\n${stdout}${stderr}`);
-        resolve(error === null);
-      }).stdin?.end();
-    }).then((ok) => this.#record(name, startMs, commandResult(name, ok, file)));
+    const label = `[${++this.#concurrentCommands}]`;
+    process.stdout.write(`== ${label} ${name}\n`);
+    const child = spawn('sh', ['-c', name], { cwd: this.root, env });
+    child.stdin.end();
+    for (const input of [child.stdout, child.stderr])
+      createInterface({ input }).on('line', (line) => process.stdout.write(`${label} ${line}\n`));
+    await once(child, 'close');
+    this.#record(name, startMs, commandResult(name, child.exitCode === 0, file));
   }
 
   /** Runs Jest, counts its tests and returns the failed files. The stage fails if no test ran. */
