@@ -132,7 +132,7 @@ export class Pipeline {
     child.stdin.end();
     for (const input of [child.stdout, child.stderr])
       createInterface({ input }).on('line', (line) => process.stdout.write(`${label} ${line}\n`));
-    await once(child, 'close');
+    await once(child, 'close').catch((error: Error) => console.error(`${label} ${error.message}`));
     this.#record(name, startMs, commandResult(name, child.exitCode === 0, file));
   }
 
