@@ -412,6 +412,7 @@ export class LinkPool {
             'member-id': id,
             url,
             advice:
+              'no action is needed if the gateway then logs that the cluster has continued; otherwise ' +
               'run `conclavectl doctor`; to serve that timeline and lose the later writes, restart the gateway',
           });
           // A clone has the ID of the real member, which must be able to connect.
