@@ -29,6 +29,9 @@ const (
 	dataKeys, dataBytes     = 2000, 4096
 	// Linux's IP_BIND_ADDRESS_NO_PORT, without which an address cannot reuse the ports of closed connections.
 	bindAddressNoPort = 24
+	// If clients have all endpoints, one service in this many holds a short lease.
+	shortLeaseEvery = 10
+	shortLeaseTTL   = 5 * time.Second
 )
 
 var randomBytes = make([]byte, 1<<20)
@@ -44,6 +47,10 @@ var stormRequests = map[string]func(*instance, context.Context) error{
 	"gets": func(s *instance, ctx context.Context) error { return getConfig(ctx, s.client) },
 	"lists": func(s *instance, ctx context.Context) error {
 		return invoke(ctx, s.client, "KV/Range", &pb.RangeRequest{Key: []byte("config/"), RangeEnd: []byte("config0")})
+	},
+	// These start keys precede the same 300 keys, and differ so that a gateway cannot combine the requests.
+	"distinct-lists": func(s *instance, ctx context.Context) error {
+		return invoke(ctx, s.client, "KV/Range", &pb.RangeRequest{Key: fmt.Append(nil, "config/-", rand.Uint64()), RangeEnd: []byte("config0")})
 	},
 	"watches": (*instance).createWatch,
 	"logins": func(s *instance, ctx context.Context) error {
@@ -81,11 +88,13 @@ type instance struct {
 	// Ends the renewals of the current lease, and waits for them.
 	stopRenewals func()
 	hasLease     atomic.Bool
+	// Ends the renewals of the short lease, and returns whether it was lost.
+	stopShortLease func() bool
 }
 
-func newInstance(n int, config clientv3.Config, endpoint string, usesHTTP bool) *instance {
-	config.Endpoints = []string{endpoint}
-	s := &instance{visitor: visitor{name: fmt.Sprint("service-", n), config: config}, api: endpoint + "/api/", stopRenewals: func() {}}
+func newInstance(n int, config clientv3.Config, endpoints []string, usesHTTP bool) *instance {
+	config.Endpoints = endpoints
+	s := &instance{visitor: visitor{name: fmt.Sprint("service-", n), config: config}, api: endpoints[0] + "/api/", stopRenewals: func() {}}
 	s.dialer.LocalAddr = &net.TCPAddr{IP: net.IPv4(127, 1, byte(n/250), byte(1+n%250))}
 	s.dialer.Control = func(_, _ string, socket syscall.RawConn) error {
 		return socket.Control(func(fd uintptr) { _ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_IP, bindAddressNoPort, 1) })
@@ -125,6 +134,30 @@ func (s *instance) acquireLease(setup context.Context, ttl, timeout time.Duratio
 		renew()
 		s.hasLease.Store(false)
 		close(stopped)
+	}()
+}
+
+// holdShortLease renews a second lease, each time on a new stream. Until isStorming is set, it uses admin,
+// because a server may treat a connection differently once it has carried a lease call.
+func (s *instance) holdShortLease(setup context.Context, admin *clientv3.Client, isStorming *atomic.Bool) {
+	renewed := time.Now()
+	lease := must(admin.Grant(setup, int64(shortLeaseTTL.Seconds()))).ID
+	ctx, cancel := context.WithCancel(context.Background())
+	isLost := make(chan bool, 1)
+	s.stopShortLease = func() bool { cancel(); return <-isLost }
+	go func() {
+		for time.Since(renewed) < shortLeaseTTL && pause(ctx, max(retryPause, shortLeaseTTL/3-time.Since(renewed))) {
+			client, sent := admin, time.Now()
+			if isStorming.Load() {
+				client = s.client
+			}
+			attempt, cancel := context.WithDeadline(ctx, renewed.Add(shortLeaseTTL))
+			if _, err := client.KeepAliveOnce(attempt, lease); err == nil {
+				renewed = sent
+			}
+			cancel()
+		}
+		isLost <- time.Since(renewed) >= shortLeaseTTL
 	}()
 }
 

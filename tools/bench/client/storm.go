@@ -41,12 +41,15 @@ type fleet struct {
 	Endpoints, HealthURLs                 []string
 	Services, Senders, Concurrency        int
 	LeaseSeconds, TimeoutSeconds          float64
+	HasAllEndpoints, HasLeaselessSenders  bool
 
 	services, bystanders []*instance
 	admin, writer        *clientv3.Client
 	health               *http.Transport
 	// The last revision that the watcher of each endpoint has received.
 	watched []atomic.Int64
+	// Set from the end of a step's ramp until the next repair.
+	isStorming atomic.Bool
 }
 
 func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
@@ -87,21 +90,25 @@ func (f *fleet) setUp() {
 		config.TLS = clientTLS(f.Directory)
 	}
 	var addresses atomic.Int64
-	connect := func(user, endpoint string, usesHTTP bool) *instance {
+	connect := func(user string, usesHTTP bool, endpoints ...string) *instance {
 		own := config
 		if f.Password != "" {
 			own.Username, own.Password = user, f.Password
 		}
-		return newInstance(int(addresses.Add(1)), own, endpoint, usesHTTP)
+		return newInstance(int(addresses.Add(1)), own, endpoints, usesHTTP)
 	}
 	connectAll := func(user string, count int, endpoints []string) []*instance {
 		all := make([]*instance, count)
 		visitAll(0, int64(count), func(_ context.Context, n int64) {
-			all[n] = connect(user, endpoints[int(n)%len(endpoints)], strings.HasPrefix(f.Workload, "http-"))
+			own := []string{endpoints[int(n)%len(endpoints)]}
+			if f.HasAllEndpoints {
+				own = f.Endpoints
+			}
+			all[n] = connect(user, strings.HasPrefix(f.Workload, "http-"), own...)
 		})
 		return all
 	}
-	f.admin = connect("root", f.Member, false).client
+	f.admin = connect("root", false, f.Member).client
 	if f.Password != "" {
 		must(f.admin.RoleAdd(ctx, "service"))
 		must(f.admin.RoleGrantPermission(ctx, "service", "a", "z", clientv3.PermissionType(clientv3.PermReadWrite)))
@@ -116,11 +123,11 @@ func (f *fleet) setUp() {
 	})
 	f.services = connectAll("fleet", f.Services, f.Endpoints)
 	f.bystanders = connectAll("bystander", stormBystanders, f.Endpoints[:min(f.Senders, len(f.Endpoints))])
-	f.writer = connect("bystander", f.Member, false).client
+	f.writer = connect("bystander", false, f.Member).client
 	f.health = &http.Transport{DisableKeepAlives: true, TLSClientConfig: config.TLS}
 	f.watched = make([]atomic.Int64, len(f.Endpoints))
 	for i, endpoint := range f.Endpoints {
-		watch := openWatch(connect("bystander", endpoint, false).client, "data/", clientv3.WithPrefix())
+		watch := openWatch(connect("bystander", false, endpoint).client, "data/", clientv3.WithPrefix())
 		go func() {
 			for response := range watch {
 				for _, event := range response.Events {
@@ -147,10 +154,29 @@ func (f *fleet) repair() figures {
 	for _, kv := range must(f.admin.Get(ctx, "service-", clientv3.WithPrefix())).Kvs {
 		stored[string(kv.Key)] = true
 	}
+	f.isStorming.Store(false)
 	var lost atomic.Int64
 	visitAll(0, int64(f.Services), func(_ context.Context, n int64) {
-		if s := f.services[n]; !stored[s.name] || !s.hasLease.Load() {
+		if f.HasLeaselessSenders && int(n) < f.Senders {
+			return
+		}
+		s := f.services[n]
+		isLost := !stored[s.name] || !s.hasLease.Load()
+		if isLost {
 			lost.Add(1)
+		}
+		hasShortLease := f.HasAllEndpoints && n%shortLeaseEvery == 0
+		if hasShortLease {
+			if s.stopShortLease != nil && s.stopShortLease() {
+				lost.Add(1)
+			}
+			// Each step needs connections that have not renewed a short lease.
+			s.stopRenewals()
+			s.client.Close()
+			s.client = s.connect()
+			s.holdShortLease(ctx, f.admin, &f.isStorming)
+		}
+		if isLost || hasShortLease {
 			s.acquireLease(ctx, seconds(f.LeaseSeconds), seconds(f.TimeoutSeconds))
 		}
 	})
@@ -211,6 +237,7 @@ func (f *fleet) runStep(capacity, multiple, length, recovery, recoveryStart floa
 	result := figures{"offered": capacity * multiple, "failedHealthChecks": 0, "recoverySeconds": 0, "invalid": 0}
 	s := &step{fleet: f, ctx: ctx, start: time.Now(), length: length, recoveryStart: recoveryStart, result: result}
 	requests := s.schedule(0, length, capacity*multiple, s.request) + s.schedule(length, recovery, capacity*min(multiple, 0.5), s.request)
+	time.AfterFunc(seconds(length*rampShare), func() { f.isStorming.Store(true) })
 	var bystanderServed atomic.Int64
 	fairShares := capacity * stormBystanders / float64(f.Senders+stormBystanders)
 	bystanderRequests := s.schedule(0, length, min(fairShares/2, capacity/20), func(n int, _ time.Time) {

@@ -27,19 +27,31 @@ import { resetPeakMemory, residentMib } from '../resource-usage.js';
 import { type Figures, OURS, type ResultsFile } from '../results.js';
 import { signProxyCertificate } from '../service/deployment.js';
 import { CpuLimit } from './cpu-limit.js';
+import { reportsOverload } from './doctor.js';
+import { requireHaproxy, startHaproxy } from './haproxy.js';
 import { STORM, tables } from './report.js';
 import { restartServer } from './restart.js';
-import { PATHS, SOURCES, type Scenario, WORKLOADS, scenariosOf } from './scenarios.js';
+import {
+  DEFAULT_PATHS,
+  PATHS,
+  SOURCES,
+  type Scenario,
+  WORKLOADS,
+  scenariosOf,
+} from './scenarios.js';
 
 const FLAGS = {
   workloads: ['', `Workloads: ${Object.keys(WORKLOADS).join(', ')}`],
-  paths: ['', `Where clients connect: ${PATHS.join(', ')}`],
+  paths: [DEFAULT_PATHS.join(','), `Where clients connect: ${PATHS.join(', ')}`],
   sources: ['fleet', `Senders of the load: ${SOURCES.join(', ')}`],
   multiples: [
     '',
     'The load of each step, in multiples of the capacity: 0.5,1,2,4,10, or less for a restart',
   ],
   services: [0, 'Services in the fleet: 300, or 2,000 for gateway-restart'],
+  senders: [0, 'Services that send the load, instead of the number that the source implies'],
+  leaselessSenders: [false, 'The services that send the load hold no leases'],
+  runs: [1, 'Runs of each step, on the same cluster'],
   memoryMib: [0, 'The --memory-limit of each Conclave server; a higher peak fails the run'],
   cpuPercent: [25, 'The share of a core for each server'],
   concurrency: [0, "Requests in the closed loop: 100, or 12 for connections and etcd's logins"],
@@ -59,6 +71,7 @@ type StormOptions = Options<typeof FLAGS>;
 
 const MEMBERS = 3;
 const HARMLESS_MULTIPLE_MAX = 4;
+const DOCTOR_MULTIPLE_MIN = 2;
 /** The share of a step before its restart. The generator measures throughput from then on. */
 const RESTART_SHARE = 0.2;
 
@@ -71,18 +84,29 @@ export const storm = defineCommand(
 async function measure(options: StormOptions, file: ResultsFile): Promise<string[]> {
   const scenarios = scenariosOf(
     selection('workloads', options.workloads, Object.keys(WORKLOADS)),
-    selection('paths', options.paths, PATHS),
+    selection('paths', options.paths, PATHS, DEFAULT_PATHS),
     selection('sources', options.sources, SOURCES),
   );
   const multiples = options.multiples ? options.multiples.split(',').map(Number) : null;
   if (multiples && !multiples.every((n) => n > 0 && Number.isFinite(n)))
     throw new UsageError(`--multiples must be positive numbers, got ${options.multiples}`);
+  if (scenarios.length === 0)
+    throw new UsageError(
+      `--paths ${options.paths} does not support --workloads ${options.workloads}`,
+    );
+  const services = options.services || Math.min(...scenarios.map((one) => one.services));
+  if (options.senders > services)
+    throw new UsageError(`--senders must be at most ${services}, got ${options.senders}`);
+  if (scenarios.some(({ hasHaproxy }) => hasHaproxy)) requireHaproxy();
   const programs = programsOf(options);
   const limit = new CpuLimit(MEMBERS + 1, options.cpuPercent);
   await buildGoClient();
   for (const usual of scenarios) {
-    const services = options.services || usual.services;
-    const scenario = { ...usual, services, multiples: multiples ?? usual.multiples };
+    const scenario = {
+      ...usual,
+      services: options.services || usual.services,
+      multiples: multiples ?? usual.multiples,
+    };
     for (const program of programs) {
       if (scenario.isConclaveOnly && !program.isConclave) continue;
       const system = program.isConclave ? options.label : program.name;
@@ -124,10 +148,11 @@ const countTransfers = ({ harness }: Cluster): number =>
 /** Runs `work` on a new cluster, when every service has its lease. */
 async function withFleet(
   program: Program,
-  { id, workload, services, hasGateway, hasCulprit, hasTls: tls, hasAuth }: Scenario,
+  scenario: Scenario,
   options: StormOptions,
   work: (cluster: Cluster, fleet: GoClient) => Promise<void>,
 ): Promise<void> {
+  const { id, workload, services, hasGateway, hasCulprit, hasTls: tls, hasAuth } = scenario;
   const hasLimit = program.isConclave && options.memoryMib > 0;
   const memoryFlags = hasLimit ? [`--memory-limit=${options.memoryMib}MiB`] : [];
   const isSlow = workload === 'connections' || (hasAuth && !program.isConclave);
@@ -151,16 +176,20 @@ async function withFleet(
       const targets = hasGateway
         ? [await startGateway(cluster)]
         : [...new Set([leader, ...cluster.members])];
+      const urls = targets.map(({ clientUrl }) => clientUrl);
+      const endpoints = scenario.hasHaproxy ? [await startHaproxy(cluster, urls[0]!)] : urls;
       if (hasAuth) await cluster.login();
       const settings = {
         workload,
         directory: cluster.harness.directory,
         password: hasAuth ? ROOT_USER.password : '',
         member: leader.clientUrl,
-        endpoints: targets.map(({ clientUrl }) => clientUrl),
+        endpoints,
+        hasAllEndpoints: scenario.hasAllEndpoints,
         healthUrls: targets.map(({ name, clientUrl }) => metricsUrls[name] ?? clientUrl),
         services,
-        senders: hasCulprit ? 1 : services,
+        senders: options.senders || (hasCulprit ? 1 : services),
+        hasLeaselessSenders: options.leaselessSenders,
         concurrency: options.concurrency || (isSlow ? 12 : 100),
         leaseSeconds: options.leaseTtl,
         timeoutSeconds: options.timeoutSeconds,
@@ -193,8 +222,8 @@ async function* steps(
   cluster: Cluster,
   fleet: GoClient,
   limit: CpuLimit,
-  { multiples, hasRestart }: Scenario,
-  { warmUpSeconds, capacitySeconds, stepSeconds, recoverySeconds }: StormOptions,
+  { multiples, hasRestart, hasAuth }: Scenario,
+  { warmUpSeconds, capacitySeconds, stepSeconds, recoverySeconds, runs }: StormOptions,
 ): AsyncGenerator<[number, Figures]> {
   const pids = (): number[] => serversOf(cluster).map(({ process }) => process.pid);
   const run = async (name: string, fields = {}): Promise<Figures> => {
@@ -208,7 +237,7 @@ async function* steps(
   log(`  closed loop: ${figuresText({ ...closedLoop, ...(await run('repair')) })}`);
   const { capacity } = closedLoop;
   if (!capacity) throw new Error('the closed loop served no request; raise --capacity-seconds');
-  for (const multiple of multiples) {
+  for (const multiple of multiples.flatMap((one) => Array<number>(runs).fill(one))) {
     const { leader, term } = await cluster.leadership();
     const transfers = countTransfers(cluster);
     pids().forEach(resetPeakMemory);
@@ -219,10 +248,15 @@ async function* steps(
       await restartServer(cluster, leader);
       limit.assign(pids());
     };
-    const [measured] = await limit.during(pids(), () =>
-      Promise.all([run('step', step), hasRestart ? restart() : null]),
+    const diagnose = async (): Promise<Figures> => {
+      if (!cluster.program.isConclave || multiple < DOCTOR_MULTIPLE_MIN) return {};
+      await sleep((1_000 * stepSeconds) / 2);
+      return { overloadReported: Number(await reportsOverload(cluster, hasAuth)) };
+    };
+    const [measured, diagnosis] = await limit.during(pids(), () =>
+      Promise.all([run('step', step), diagnose(), hasRestart ? restart() : null]),
     );
-    const figures: Figures = { capacity, offered: null, served: null, ...measured };
+    const figures: Figures = { capacity, offered: null, served: null, ...measured, ...diagnosis };
     figures['peakMib'] = Math.max(...pids().map((pid) => residentMib(pid, 'VmHWM')));
     try {
       cluster.assertRunning();

@@ -3,6 +3,7 @@ export const WORKLOADS: Readonly<Record<string, string>> = {
   writes: 'Writes of 4 KiB',
   gets: 'Gets',
   lists: 'Lists',
+  'distinct-lists': 'Distinct lists',
   watches: 'New watches',
   logins: 'Logins',
   connections: 'TLS connections',
@@ -13,7 +14,8 @@ export const WORKLOADS: Readonly<Record<string, string>> = {
   'gateway-restart': 'Reconnections with TLS and passwords',
   'member-restart': 'Restart of a busy member',
 };
-export const PATHS: readonly string[] = ['members', 'gateway'];
+export const DEFAULT_PATHS: readonly string[] = ['members', 'gateway'];
+export const PATHS: readonly string[] = [...DEFAULT_PATHS, 'endpoints', 'haproxy'];
 export const SOURCES: readonly string[] = ['fleet', 'culprit'];
 
 export interface Scenario {
@@ -24,6 +26,10 @@ export interface Scenario {
   readonly services: number;
   readonly multiples: readonly number[];
   readonly hasGateway: boolean;
+  /** Clients connect to HAProxy, in front of the gateway. */
+  readonly hasHaproxy: boolean;
+  /** Each client has all members as its endpoints. */
+  readonly hasAllEndpoints: boolean;
   readonly hasCulprit: boolean;
   readonly hasTls: boolean;
   readonly hasAuth: boolean;
@@ -59,14 +65,25 @@ function scenarioOf(workload: string, path: string, source: string): Scenario {
     workload,
     services: 300,
     multiples: [0.5, 1, 2, 4, 10],
-    hasGateway: path === 'gateway',
+    hasGateway: path === 'gateway' || path === 'haproxy',
+    hasHaproxy: path === 'haproxy',
+    hasAllEndpoints: path === 'endpoints',
     hasCulprit: source === 'culprit',
     hasTls: workload === 'connections',
     hasAuth: workload === 'logins',
     hasRestart: false,
-    // With authentication, etcd's proxy fails renewals, watches and health checks below its capacity.
-    isConclaveOnly: workload.startsWith('http-') || (workload === 'logins' && path === 'gateway'),
+    isConclaveOnly:
+      workload.startsWith('http-') ||
+      path === 'haproxy' ||
+      // With authentication, etcd's proxy fails renewals, watches and health checks below its capacity.
+      (workload === 'logins' && path === 'gateway'),
   };
+}
+
+/** The additional paths need gRPC, and HAProxy also needs plaintext. */
+function isSupported({ workload, hasHaproxy, hasAllEndpoints, hasTls }: Scenario): boolean {
+  if (workload.startsWith('http-')) return !hasHaproxy && !hasAllEndpoints;
+  return !(hasHaproxy && hasTls);
 }
 
 export function scenariosOf(
@@ -74,9 +91,11 @@ export function scenariosOf(
   paths = PATHS,
   sources = SOURCES,
 ): Scenario[] {
-  return workloads.flatMap(
-    (workload) =>
-      RESTARTS[workload] ??
-      paths.flatMap((path) => sources.map((source) => scenarioOf(workload, path, source))),
-  );
+  return workloads
+    .flatMap(
+      (workload) =>
+        RESTARTS[workload] ??
+        paths.flatMap((path) => sources.map((source) => scenarioOf(workload, path, source))),
+    )
+    .filter(isSupported);
 }
