@@ -5,6 +5,7 @@
  */
 import { runSubcommand } from '../command.js';
 import { failover } from './failover/main.js';
+import { flood } from './flood/main.js';
 import { hosts } from './hosts/main.js';
 import { get } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
@@ -25,6 +26,7 @@ runSubcommand('npm run bench --', {
   failover,
   service,
   storm,
+  flood,
   level,
   get,
 });

@@ -1,0 +1,88 @@
+/** The `flood` command: the latency of a light client while other clients saturate the cluster with writes. */
+import { TestProcess, tool } from '../../../apps/e2e/src/testing/process.js';
+import { type Options, defineCommand, log, selection } from '../../command.js';
+import { Cluster, SERVER_FLAGS, programsOf } from '../cluster.js';
+import { KeySpace, runRound } from '../key-load.js';
+import { holdsWithin } from '../load.js';
+import { cell, digits, figuresText, head, hundredths, row, whole } from '../page.js';
+import { BASELINE, type Figures, OURS, type Point, figureOf, ratioOf } from '../results.js';
+
+const PATHS = ['members', 'gateway'];
+const FLAGS = {
+  paths: ['', `Where all clients connect: ${PATHS.join(', ')}`],
+  rounds: [4, 'Rounds of each build, each on a new cluster'],
+  seconds: [10, 'Duration of the measurement'],
+  warmUpSeconds: [5, 'Duration of both loads before the measurement'],
+  against: ['', 'Compare with this conclave-node bundle'],
+  ...SERVER_FLAGS,
+} as const;
+type FloodOptions = Options<typeof FLAGS>;
+
+/** There are enough clients for a stall of 20 seconds. */
+const LIGHT = { rate: 500, clients: 10_000, conns: 3 };
+const LIGHT_KEYS = new KeySpace(1_000, 256);
+/** The flood outlasts the light client, which connects later and waits for its warm-up to end. */
+const TAIL_SECONDS = 1;
+const START_TIMEOUT_MS = 30_000;
+const ROWS = [
+  ['Light client: p99 (ms)', 'p99Ms', digits],
+  ['Light client: errors', 'errors', whole],
+  ['Flood: writes/s', 'floodPerSecond', whole],
+  ['Flood: errors', 'floodErrors', whole],
+] as const;
+
+export const flood = defineCommand(
+  "Measure a light client's p99 during a flood of writes",
+  FLAGS,
+  async (options) => {
+    const programs = programsOf({ ...options, peer: '' });
+    const lines = head(
+      'Path',
+      'Measurement',
+      OURS,
+      ...(options.against ? [BASELINE, 'Ratio'] : []),
+    );
+    for (const path of selection('paths', options.paths, PATHS)) {
+      const point: Point = { x: null, runs: {} };
+      const setup = { members: 3, gateways: path === 'gateway' ? 1 : 0 };
+      for (let round = 0; round < options.rounds; round++) {
+        for (const program of round % 2 === 0 ? programs : programs.toReversed()) {
+          const figures = await Cluster.run(program, setup, (cluster) => measure(cluster, options));
+          log(`${path}, ${program.name}: ${figuresText(figures)}`);
+          (point.runs[program.name] ??= []).push(figures);
+        }
+      }
+      for (const [title, figure, format] of ROWS) {
+        const cells = programs.map(({ name }) => cell(figureOf(point, name, figure), format));
+        const ratio = ratioOf(point, { system: OURS, figure }, { system: BASELINE, figure });
+        lines.push(
+          row(path, title, ...cells, ...(options.against ? [cell(ratio, hundredths)] : [])),
+        );
+      }
+    }
+    console.log(['', ...lines].join('\n'));
+  },
+);
+
+/** Without a gateway, the flood goes to the leader, and the light client to all members in turn. */
+async function measure(
+  cluster: Cluster,
+  { seconds, warmUpSeconds }: FloodOptions,
+): Promise<Figures> {
+  const [gateway] = cluster.harness.gateways;
+  const { clientUrl } = gateway ?? (await cluster.leadership()).leader;
+  const floodSeconds = warmUpSeconds + seconds + TAIL_SECONDS;
+  const args = [...tool('bench/flood/writers.ts'), clientUrl, String(floodSeconds)];
+  const writers = new TestProcess(process.execPath, args);
+  cluster.harness.started.push(writers);
+  await holdsWithin(
+    START_TIMEOUT_MS,
+    () => writers.output.includes('started') || writers.exit !== null,
+  );
+  const server = { urls: gateway ? [clientUrl] : cluster.urls };
+  const shape = { ...LIGHT, seconds, warmupSeconds: warmUpSeconds };
+  const light = await runRound(server, shape, LIGHT_KEYS.mix(0));
+  if ((await writers.ended).code !== 0) throw new Error(`the writers failed: ${writers.output}`);
+  const flooded = JSON.parse(/^\{.*/m.exec(writers.output)![0]) as Figures;
+  return { p99Ms: light.latencyMs(99), errors: light.failed, ...flooded };
+}
