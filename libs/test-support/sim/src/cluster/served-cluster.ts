@@ -24,7 +24,7 @@ import { linkOptions } from './network/call-link.js';
 import { Network } from './network/network.js';
 import { SimGateway } from './processes/gateway.js';
 import { Host } from './processes/host.js';
-import { peerURL } from './processes/member-settings.js';
+import { type DrawnMemberSettings, peerURL } from './processes/member-settings.js';
 import { HEALTHY_NETWORK } from './scenario.js';
 import { VirtualTime } from './virtual-time.js';
 import { Trace } from './trace.js';
@@ -44,11 +44,19 @@ export class ServedCluster {
   readonly #archive: SimObjectStore;
   readonly #context: ServerContext;
 
-  constructor(seed: number, print: ((line: string) => void) | null = null) {
+  constructor(
+    seed: number,
+    print: ((line: string) => void) | null = null,
+    settings: Partial<DrawnMemberSettings> = {},
+  ) {
     const random = new Random(seed);
     const events = { created() {}, deleted() {} };
     this.#archive = new SimObjectStore(ARCHIVE_SETTINGS, this.time, random.fork(), events);
-    const context = (this.#context = this.#newContext(random, new Trace(this.time, print)));
+    const context = (this.#context = this.#newContext(
+      random,
+      new Trace(this.time, print),
+      settings,
+    ));
     const initialCluster = [1n, 2n, 3n].map((id) => ({ name: `m${id}`, peerURLs: [peerURL(id)] }));
     const flags = { bootstrap: 'auto-join', backup: 'restore-from' } as const;
     const deployment = new Deployment(0, flags, initialCluster, this.#archive);
@@ -69,6 +77,10 @@ export class ServedCluster {
     this.gateways = [1, 2].map((n) => new SimGateway(gatewayContext, n, 0, random.fork()));
     for (const process of [...this.members, ...this.gateways]) process.start();
     this.#sweep();
+  }
+
+  get network(): Network {
+    return this.#context.links.network;
   }
 
   /** Runs the events of the next `ms`. An exception in any process is thrown from here. */
@@ -138,7 +150,7 @@ export class ServedCluster {
     };
   }
 
-  #newContext(random: Random, trace: Trace): ServerContext {
+  #newContext(random: Random, trace: Trace, settings: Partial<DrawnMemberSettings>): ServerContext {
     const { time } = this;
     const network = new Network(time, random.fork(), HEALTHY_NETWORK);
     const crashed = (_host: Host, error: unknown): never => {
@@ -151,6 +163,7 @@ export class ServedCluster {
       settings: {
         ...memberSettings(drawAccidents(0, { override: { logEntries: 5_000 } })),
         segmentBytes: 256 * 1024,
+        ...settings,
       },
       replaceDeadMs: 0,
       events: {

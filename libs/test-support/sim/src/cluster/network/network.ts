@@ -40,6 +40,8 @@ export class Network {
   mutedType = -1;
   /** Delays a peer frame, and like a retransmission also the frames after it. */
   extraDelayMs: (from: Host, to: Host) => number = () => 0;
+  /** Delays the data of a `Pipe`. */
+  streamDelayMs: (from: Host, to: Host) => number = () => 0;
 
   constructor(time: VirtualTime, random: Random, shape: NetworkSettings) {
     this.#time = time;
@@ -134,7 +136,8 @@ export class Pipe {
 
   send(run: () => void): void {
     if (this.#closed) return;
-    const atMs = Math.max(this.#lastMs, this.#time.nowMs + this.#network.latencyMs());
+    const delayMs = this.#network.latencyMs() + this.#network.streamDelayMs(this.#from, this.#to);
+    const atMs = Math.max(this.#lastMs, this.#time.nowMs + delayMs);
     this.#lastMs = atMs;
     this.#queue.push({ atMs, run });
     this.#time.after(atMs - this.#time.nowMs, () => this.pump());

@@ -13,7 +13,7 @@ import { type StormClient, type StormCluster, TIMEOUT_MS } from './storm-cluster
 export const LEASE_MS = 10_000;
 const SERVICES = 10;
 const ATTEMPTS = 3;
-const RETRY_MS = 200;
+export const RETRY_MS = 200;
 const CLOSED_LOOP_REQUESTS = 100;
 /** This is at most half of a fair share. */
 const BYSTANDER_MS = 250;
@@ -49,7 +49,7 @@ export class Fleet {
     const tookEffect = (index: number): void => {
       (this.attempts[index] as Attempt).effectMs = cluster.time.nowMs;
     };
-    cluster.onList = tookEffect;
+    cluster.onRead = tookEffect;
     bystander.stream(WatchService.watch, ({ events }) => {
       for (const { kv } of events) tookEffect(Number(decodeUtf8(kv!.key, 2)));
     })({
