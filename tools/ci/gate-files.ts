@@ -102,6 +102,7 @@ const UNIT_TESTS = [
   'libs/test-support/sim/src/cluster/crash-points',
   'libs/test-support/sim/src/cluster/placement',
   'libs/test-support/sim/src/cluster/run-cluster',
+  'libs/test-support/sim/src/cluster/storm/no-harm',
   'libs/test-support/sim/src/cluster/storm/storm',
 ];
 
