@@ -4,7 +4,7 @@
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { METRIC_CATALOGUE } from '@conclave/base';
+import { BUSIEST_CLIENT_METRIC, METRIC_CATALOGUE } from '@conclave/base';
 import { KNOWN_MESSAGES } from '../../libs/core/platform/telemetry/src/logging/messages.js';
 
 const ROOT = join(__dirname, '../..');
@@ -36,7 +36,8 @@ test('every known log message is logged somewhere', () => {
 test('every metric is recorded somewhere, or documented as unused', () => {
   const explained = readFileSync(join(ROOT, 'docs/reference/differences-from-etcd.md'), 'utf8');
   const missing = METRIC_CATALOGUE.map(({ name }) => name).filter((name) => {
-    const observed = texts.some((text) => text.includes(`'${name}'`));
+    const use = name === BUSIEST_CLIENT_METRIC ? 'gauge(BUSIEST_CLIENT_METRIC' : `'${name}'`;
+    const observed = texts.some((text) => text.includes(use));
     return !observed && !explained.includes(name);
   });
   expect(missing).toEqual([]);

@@ -23,6 +23,8 @@ export const KUBERNETES = {
   HELM_TEST_FLAGS: 'a cluster and an image: "--context NAME --image NAME:TAG"',
 };
 
+/** The overload control uses private fields of Node's sockets. */
+const SOCKET_FIELD_TESTS = ['grpc/src/server/paced-socket', 'sockets/src/listening-socket'];
 /** Tests of code that depends on the runtime's version. */
 export const RUNTIME_UNIT_TESTS = [
   'private-api.spec',
@@ -33,6 +35,7 @@ export const RUNTIME_UNIT_TESTS = [
   'sockets/src/tls/hold-until-verified',
   'process/src/socket-calls',
   'grpc/src/server/grpc-server.spec',
+  ...SOCKET_FIELD_TESTS,
 ];
 /** Mutual TLS, and the HTTP clients of other languages. */
 const SMOKE_TESTS = [`${E2E}/tls/smoke.spec`, `${E2E}/api/outside-clients.spec`];
@@ -97,7 +100,10 @@ export const GATE_PARTS: readonly Part[] = [
     run(pipeline) {
       runUnitTests(pipeline, SHIPPED_NODE, RUNTIME_UNIT_TESTS);
       runEndToEnd(pipeline, OLDEST_NODE, OLDEST_NODE_E2E_TESTS);
-      for (const major of SMOKE_TESTED_NODES) runEndToEnd(pipeline, major, SMOKE_TESTS);
+      for (const major of SMOKE_TESTED_NODES) {
+        runUnitTests(pipeline, major, SOCKET_FIELD_TESTS);
+        runEndToEnd(pipeline, major, SMOKE_TESTS);
+      }
     },
   },
   {

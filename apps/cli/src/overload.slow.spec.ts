@@ -1,5 +1,6 @@
 /** The commands that an operator needs in an overload, against a member whose queues reject everything. */
-import { NO_PROBE, RequestScheduler } from '@conclave/base';
+import { NO_PROBE } from '@conclave/base';
+import { RequestScheduler } from '@conclave/overload';
 import { MemoryMember } from '../../../libs/client/sdk/src/testing/memory-member.js';
 import { ClientEndpoints } from '../../../libs/core/transport/client-endpoints/src/client-endpoints.js';
 import { StubMember } from '../../../libs/core/transport/client-endpoints/src/testing/stub-member.js';
@@ -25,10 +26,14 @@ beforeAll(async () => {
   Object.assign(member.replica.machine.members[0] ?? {}, {
     clientURLs: [`http://127.0.0.1:${port}`],
   });
-  jest.spyOn(RequestScheduler.prototype, 'submit').mockImplementation((request, runner) => {
-    rejected++;
-    runner.reject(request);
-  });
+  jest
+    .spyOn(RequestScheduler.prototype, 'submit')
+    .mockImplementation((request, runner, _, nowMs) => {
+      // Connections and their input have queues of the same class.
+      if ('task' in request) return runner.start(request, nowMs);
+      rejected++;
+      runner.reject(request);
+    });
 });
 
 afterAll(async () => {

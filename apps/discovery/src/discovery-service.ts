@@ -1,6 +1,7 @@
 /** Assembles the discovery service: the registry, its HTTP API and the expiry of tokens. */
 import { join } from 'node:path';
 import type { Probe, Tracer } from '@conclave/base';
+import type { InputScheduler } from '@conclave/overload';
 import {
   ClusterStore,
   DEFAULT_HTTP_OPTIONS,
@@ -21,7 +22,7 @@ import {
   readDialSecrets,
 } from '@conclave/process';
 import { Client } from '@conclave/sdk';
-import { Http1Server, PortListener, Tls } from '@conclave/sockets';
+import { Http1Server, PortListener, Tls, createInputScheduler } from '@conclave/sockets';
 import { RocksEngine, makeDataDirectory, preserveUnrecordedWrites } from '@conclave/storage';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import type { DiscoveryConfig } from './config.js';
@@ -59,12 +60,13 @@ export class DiscoveryService {
     const exposition = (): string => this.#exposition();
     const ports = { store, clock: SYSTEM_CLOCK, probe: telemetry, exposition, tracer };
     this.#http = new DiscoveryHttp({ ...options, version: CONCLAVE_VERSION }, ports);
-    this.#server = new Http1Server({ handler: (req, res) => this.#http.handle(req, res) });
+    const input = createInputScheduler(telemetry);
+    this.#server = new Http1Server({ handler: (req, res) => this.#http.handle(req, res), input });
     this.#metricsServer = new Http1Server({
       handler: (req, res) => this.#http.handleMetrics(req, res),
     });
     const tls = config.clientTls ? new Tls(config.clientTls, { probe: telemetry }) : null;
-    this.#listener = listenerFor(this.#server, telemetry, tls);
+    this.#listener = listenerFor(this.#server, telemetry, tls, input);
     this.#metricsListener = listenerFor(this.#metricsServer, telemetry, tls);
   }
 
@@ -221,12 +223,18 @@ async function openLocal(
   return LocalStore.open(limits, { engine, clock: SYSTEM_CLOCK, failed: fatal });
 }
 
-function listenerFor(server: Http1Server, probe: Telemetry, tls: Tls | null): PortListener {
+function listenerFor(
+  server: Http1Server,
+  probe: Telemetry,
+  tls: Tls | null,
+  input?: InputScheduler,
+): PortListener {
   return new PortListener({
     protocols: { http1: (socket) => server.accept(socket), http2: null },
     files: PROCESS_FILES,
     tls,
     probe,
+    ...(input && { input }),
   });
 }
 

@@ -32,6 +32,8 @@ class Storm {
     );
     for (const member of cluster.members) {
       this.#links.link(member);
+      // The store's time is work of the member.
+      Object.assign(member.running.clock, { idleMs: () => 0 });
       const { store } = member.running.machine;
       const range = store.range.bind(store);
       jest.spyOn(store, 'range').mockImplementation((...read) => {
@@ -118,7 +120,7 @@ describe.each([
     expect(others).toEqual({ bystander: SERVED, renewal: SERVED });
     expect(culprit?.[EtcdError.TOO_MANY_REQUESTS]).toBeGreaterThan(1_000);
     expect(culprit?.['ok']).toBeGreaterThan((0.7 * 5_000 * READS_PER_STEP) / STEP_MS);
-    storm.run(3, 0.5);
+    storm.run(5, 0.5);
     storm.run(2, 0.5);
     expect(storm.outcomes).toEqual({ culprit: SERVED, bystander: SERVED, renewal: SERVED });
   });

@@ -2,12 +2,12 @@
 import {
   type CallHandler,
   EMPTY_METADATA,
-  RequestScheduler,
   Status,
   type StreamedMessage,
   encodeUtf8,
   peerAt,
 } from '@conclave/base';
+import { RequestScheduler } from '@conclave/overload';
 import {
   AuthService,
   EtcdError,
@@ -40,7 +40,7 @@ describe.each(['member', 'gateway'])('at a %s', (server) => {
   });
   afterEach(() => jest.restoreAllMocks());
 
-  test.each(['read', 'canceled'])('a streamed response is in progress until it is %s', (end) => {
+  test('a streamed response is not in progress while it waits for its reader', () => {
     cluster.ok(KvService.put, { key: KEY, value: new Uint8Array(1_000_000) });
     const submit = jest.spyOn(RequestScheduler.prototype, 'submit');
     const responses: StreamedMessage[] = [];
@@ -60,17 +60,16 @@ describe.each(['member', 'gateway'])('at a %s', (server) => {
     events.message(RangeRequest.encode(RangeRequest.create({ key: KEY, limit: 1 })));
     links.advance(400);
     const requests = submit.mock.calls.map(([request]) => request);
-    const flow = requests[0]?.ticket?.flow;
-    expect([responses.length, flow?.load]).toEqual([1, 1]);
-    if (end === 'read') responses[0]?.collect(jest.fn(), jest.fn());
-    else responses[0]?.cancel();
-    links.advance(400);
-    expect([flow?.load, requests.some(({ ticket }) => ticket !== null)]).toEqual([0, false]);
+    expect(responses).toHaveLength(1);
+    expect(new Set(requests.map(({ ticket }) => ticket))).toEqual(new Set([null]));
   });
 
-  test('a write has the current priority of its key, and is not applied if it is shed', () => {
-    const sheds = jest.spyOn(RequestScheduler.prototype, 'sheds');
-    sheds.mockImplementation((_address, _bytes, _timeoutMs, priority) => priority === 'normal');
+  test('a write has the current priority of its key, and is not applied if it is rejected', () => {
+    jest
+      .spyOn(RequestScheduler.prototype, 'submit')
+      .mockImplementation((request, runner, _timeoutMs, nowMs, priority) =>
+        priority === 'normal' ? runner.reject(request) : runner.start(request, nowMs),
+      );
     const put = (): unknown[] => {
       const call = startCall(handler, KvService.put, { key: KEY });
       const onArrival = call.ended?.message;
@@ -101,8 +100,27 @@ describe.each(['member', 'gateway'])('at a %s', (server) => {
     expect(notifications).toEqual([0, 1]);
   });
 
-  test('a login is shed with a status that clients retry', () => {
-    jest.spyOn(RequestScheduler.prototype, 'sheds').mockReturnValue(true);
+  test('the transport is notified of a client that exceeds its share', () => {
+    jest
+      .spyOn(RequestScheduler.prototype, 'submit')
+      .mockImplementation((request, runner) => runner.exceedsShare?.(request));
+    const notifications = [KvService.put, KvService.range].map(({ path: method }) => {
+      const onShareExceeded = jest.fn();
+      const headers = { method, metadata: EMPTY_METADATA, timeoutMs: null, peer: peerAt('c:1') };
+      const call = { headers, send: () => true, end() {}, pauseInput() {}, resumeInput() {} };
+      // A put has its key in the same field.
+      const request = RangeRequest.encode(RangeRequest.create({ key: KEY }));
+      handler.open({ ...call, onShareExceeded }).message(request);
+      links.advance(400);
+      return onShareExceeded.mock.calls.length;
+    });
+    expect(notifications).toEqual([1, 1]);
+  });
+
+  test('a login is rejected with a status that clients retry', () => {
+    jest
+      .spyOn(RequestScheduler.prototype, 'submit')
+      .mockImplementation((request, runner) => runner.reject(request));
     const call = startCall(handler, AuthService.authenticate, { name: 'a' });
     expect(call.ended).toEqual({
       code: Status.UNAVAILABLE,

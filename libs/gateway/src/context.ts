@@ -1,15 +1,14 @@
 /** The state that all calls of one router share. Calls have no other reference to the router. */
 import {
   type Probe,
-  type RequestScheduler,
-  type RequestType,
   type ResponseBudget,
   Status,
   type StatusCode,
+  type TimerWheel,
   backoffMs,
   withJitter,
-  type TimerWheel,
 } from '@conclave/base';
+import type { RequestScheduler, RequestType } from '@conclave/overload';
 import { EtcdError } from '@conclave/wire';
 import type { ReadCache } from './cache/read-cache.js';
 import type { SessionPool } from './calls/session-pool.js';

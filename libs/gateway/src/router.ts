@@ -84,7 +84,7 @@ export class Router implements CallHandler {
       reads,
       cache: new ReadCache(options, { members, floor, reads }, ports),
       responses: relayBudget(options.responseBytesMax, ports),
-      schedulers: createSchedulers(options, ports, () => members.hasHealthy()),
+      schedulers: createSchedulers(options, ports),
       sessions: new SessionPool(options.sessionsMax, options.writesWaitingMax, {
         random,
         open: (session, done) => this.#openSession(session, done),

@@ -214,13 +214,9 @@ export { requestTimeoutMs } from './request-timeout.js';
 export { type Operation, runGenerator } from './run-generator.js';
 export { type SharedRead, SharedReads, type SharingReader } from './calls/shared-reads.js';
 export { type OwnerMember, isCopyOf, ownerRecord } from './cluster-copy.js';
-export { BUSIEST_CLIENT_METRIC, BusiestClientGauge } from './scheduling/busiest-client-gauge.js';
+export { BUSIEST_CLIENT_METRIC } from './metrics/scheduling-metrics.js';
 export { FEED_STOP_REASONS, type FeedStopReason } from './metrics/feed-metrics.js';
 export { PollLoop, type Pollable } from './poll-loop.js';
-export type { Priority, RequestRunner, ScheduledRequest, Ticket } from './scheduling/flow.js';
-export { RequestScheduler } from './scheduling/request-scheduler.js';
-export { OverloadReport } from './scheduling/overload-report.js';
-export { TimeBudget } from './scheduling/time-budget.js';
 export {
   type Damage,
   type DataPart,
@@ -232,5 +228,3 @@ export {
   verdictOf,
   withCodeOf,
 } from './verdict.js';
-export type { RequestType } from './scheduling/scheduler-report.js';
-export { STALE_INPUT_MS } from './scheduling/request-scheduler.js';

@@ -1,54 +1,49 @@
 /** A client's read, write or login, which waits at the gateway if too many are in progress (ADR 17). */
 import {
   type ChunkedMessage,
-  type Priority,
-  type RequestRunner,
-  RequestScheduler,
-  type RequestType,
-  type ScheduledRequest,
   type SharedRead,
   Status,
   type StatusCode,
   StreamedMessage,
-  type Ticket,
   URGENT,
   type UnaryResponder,
   type UnaryServerCall,
 } from '@conclave/base';
-import { EtcdError, overloadStatus } from '@conclave/wire';
+import {
+  type RequestRunner,
+  RequestScheduler,
+  type RequestType,
+  type ScheduledRequest,
+  type Ticket,
+  overloadStatus,
+  requestTypeOf,
+} from '@conclave/overload';
+import { EtcdError, type Priority } from '@conclave/wire';
 import type { RouterContext } from '../context.js';
 import type { RouterOptions, RouterPorts } from '../options.js';
 import type { ListSharing, SharingList } from './list-sharing.js';
 import type { CallRoute } from './retrying-call.js';
 import { RoutedUnaryCall } from './unary-call.js';
 
-/** Above that of a member, whose latency it includes. */
-const TARGET_MS = 500;
-/** Members limit their own work, and a few slow readers must not fill the window. */
-const LIST_WINDOW_MIN = 64;
+/** Reads are small, so the limit on their number usually applies first. */
 const QUEUED_READ_BYTES_MAX = 32 * 1024 * 1024;
 
 export function createSchedulers(
   { responseBytesMax }: RouterOptions,
   { probe, scheduler, clock }: RouterPorts,
-  isAvailable: () => boolean,
 ): RouterContext['schedulers'] {
   const create = (type: RequestType, queuedBytesMax = QUEUED_READ_BYTES_MAX): RequestScheduler =>
-    new RequestScheduler(
-      {
-        type,
-        targetMs: TARGET_MS,
-        ...(type === 'list' && { slackWindowMin: LIST_WINDOW_MIN }),
-        queuedBytesMax,
-      },
-      { probe, scheduler, clock, isAvailable },
-    );
+    new RequestScheduler({ type, server: 'gateway', queuedBytesMax }, { probe, scheduler, clock });
   const write = create('write', Math.max(QUEUED_READ_BYTES_MAX, 2 * responseBytesMax));
   return { get: create('get'), list: create('list'), login: create('login'), write };
 }
 
+export function scheduledType({ method, metadata }: CallRoute): RequestType | null {
+  return requestTypeOf(method, metadata.has(URGENT));
+}
+
 /** How long a call may take, including its wait. A write without a deadline may have a slow link. */
-export function queueTimeoutMs(
+function queueTimeoutMs(
   options: RouterOptions,
   type: RequestType,
   timeoutMs: number | null,
@@ -69,6 +64,7 @@ export class ScheduledCall
       call.#sharing === null ? call.forward(nowMs) : call.#sharing.start(call, nowMs),
     reject: (call) =>
       call.routed.finish(overloadStatus(call.route.method), EtcdError.TOO_MANY_REQUESTS),
+    exceedsShare: (call) => call.#responder.onShareExceeded?.(),
     expire: (call) => call.routed.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT),
   };
 
@@ -123,7 +119,7 @@ export class ScheduledCall
 
   /** `waitedMs` is the part of the client's timeout that has already elapsed. */
   submit(timeoutMs: number | null, waitedMs: number, priority?: Priority): void {
-    if (this.route.metadata.has(URGENT))
+    if (scheduledType(this.route) === null)
       return this.routed.start(this.request, timeoutMs, waitedMs);
     const nowMs = this.#context.now();
     this.startMs = nowMs - waitedMs;
@@ -145,27 +141,20 @@ export class ScheduledCall
   onResponse(_call: UnaryServerCall, response: Uint8Array | ChunkedMessage): void {
     this.#sharing?.leave(this);
     if (response instanceof StreamedMessage) this.#scheduler.streaming(this, response);
-    else this.#scheduler.finished(this, true, response.length, this.#context.now());
+    else this.#scheduler.finished(this, response.length, this.#context.now());
     this.#responder.onResponse(this, response);
   }
 
   onError(_call: UnaryServerCall, code: StatusCode, text: string): void {
     this.#sharing?.leave(this);
-    if (UNSERVED.has(code)) this.#scheduler.abandoned(this, this.#context.now());
-    else this.#scheduler.finished(this, false, 0, this.#context.now());
+    if (code === Status.DEADLINE_EXCEEDED) this.#scheduler.abandoned(this);
+    else this.#scheduler.finished(this, 0, this.#context.now());
     this.#responder.onError(this, code, text);
   }
 
   cancel(): void {
     this.#sharing?.leave(this);
-    this.#scheduler.abandoned(this, this.#context.now());
+    this.#scheduler.abandoned(this);
     this.routed.cancel();
   }
 }
-
-/** The statuses of a call that has run out of time, here or on a member. */
-const UNSERVED: ReadonlySet<StatusCode> = new Set([
-  Status.CANCELLED,
-  Status.DEADLINE_EXCEEDED,
-  Status.UNAVAILABLE,
-]);

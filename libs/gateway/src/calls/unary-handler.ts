@@ -2,27 +2,20 @@
 import {
   ChunkedMessage,
   type Metadata,
-  type RequestType,
   SessionMetadata,
   type StatusCode,
-  URGENT,
   type UnaryHandler,
   type UnaryResponder,
   type UnaryServerCall,
   type WriteSequence,
 } from '@conclave/base';
-import {
-  AuthService,
-  KvService,
-  isScheduledWrite,
-  overloadStatus,
-  writePriority,
-} from '@conclave/wire';
-import { OVERLOADED, type RouterContext } from '../context.js';
+import type { RequestType } from '@conclave/overload';
+import { KvService, writePriority } from '@conclave/wire';
+import type { RouterContext } from '../context.js';
 import type { ListSharing } from './list-sharing.js';
 import { hasRangeEnd, singleGetKey } from './methods.js';
 import type { CallRoute } from './retrying-call.js';
-import { ScheduledCall, queueTimeoutMs } from './scheduled-call.js';
+import { ScheduledCall, scheduledType } from './scheduled-call.js';
 import { RoutedUnaryCall } from './unary-call.js';
 import { NEUTRAL_NAMES } from './metadata.js';
 import { type ClientCredentials, clientCredentials } from '../cache/permissions.js';
@@ -30,14 +23,6 @@ import type { PendingGet } from '../cache/read-cache.js';
 
 /** A larger transaction is not decoded, and has normal priority until it reaches a member. */
 const TXN_OPERATIONS_MAX = 1_024;
-
-/** Returns null if calls start at once. Only its request shows whether a Range is a list. */
-function scheduledType({ method, metadata }: CallRoute): RequestType | null {
-  if (metadata.has(URGENT)) return null;
-  if (method === KvService.range.path) return 'get';
-  if (method === AuthService.authenticate.path) return 'login';
-  return isScheduledWrite(method) ? 'write' : null;
-}
 
 export class RouterUnaryHandler implements UnaryHandler {
   readonly #context: RouterContext;
@@ -74,17 +59,7 @@ export class RouterUnaryHandler implements UnaryHandler {
         ? writePriority(priorities, route.method, request, TXN_OPERATIONS_MAX)
         : 'normal';
     if (priority === 'high') responder.onHighPriority?.();
-    const isShed =
-      type !== null &&
-      context.schedulers[type].sheds(
-        route.address,
-        request.length,
-        queueTimeoutMs(context.options, type, timeoutMs),
-        priority,
-      );
-    const rejection = isShed
-      ? { code: overloadStatus(route.method), text: OVERLOADED.text }
-      : context.admit(route.requiresLeader === true);
+    const rejection = context.admit(route.requiresLeader === true);
     if (rejection !== null) {
       const rejected = { callId, requestBytes: request.length, isFinished: true, cancel() {} };
       responder.onError(rejected, rejection.code, rejection.text);
@@ -211,6 +186,10 @@ class CachedGet implements UnaryServerCall, PendingGet, UnaryResponder {
   onError(_call: UnaryServerCall, code: StatusCode, text: string): void {
     this.isFinished = true;
     this.#responder.onError(this, code, text);
+  }
+
+  onShareExceeded(): void {
+    this.#responder.onShareExceeded?.();
   }
 
   cancel(): void {

@@ -168,6 +168,10 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
     this.#responder.onResponse(this, message);
   }
 
+  onShareExceeded(): void {
+    this.#responder.onShareExceeded?.();
+  }
+
   onHighPriority(): void {
     this.#responder.onHighPriority?.();
   }

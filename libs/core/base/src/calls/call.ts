@@ -11,10 +11,15 @@ import type { ChunkedMessage } from './chunked-message.js';
 import type { Metadata, RequestHeaders } from './request-headers.js';
 import type { EndOrigin, StatusCode } from './status.js';
 import type { StreamedMessage } from './streamed-message.js';
-import type { FragmentReceiver, UnaryClientCall, UnaryHandler } from './unary-call.js';
+import type {
+  FragmentReceiver,
+  OverloadSignals,
+  UnaryClientCall,
+  UnaryHandler,
+} from './unary-call.js';
 
 /** The server side of a call. All methods do nothing after `end`. */
-export interface ServerCall {
+export interface ServerCall extends OverloadSignals {
   readonly headers: RequestHeaders;
   /**
    * Sends a response message and takes ownership of it. If this returns false, the message was

@@ -28,7 +28,7 @@ export class StreamedMessage extends ChunkedMessage {
   #source: MessageSource | null;
   #sink: MessageSink | null = null;
   #missing: number;
-  #onEnded: ((isConsumed: boolean) => void) | null = null;
+  #onProduced: ((isComplete: boolean) => void) | null = null;
 
   constructor(length: number, source: MessageSource) {
     super([], 0);
@@ -47,9 +47,10 @@ export class StreamedMessage extends ChunkedMessage {
     this.#sink = sink;
   }
 
-  /** Sets the listener for the end of the message. Call this before the reader receives the message. */
-  whenEnded(listener: (isConsumed: boolean) => void): void {
-    this.#onEnded = listener;
+  /** Calls `listener` once: when all bytes have been pushed, or when they never will be. */
+  whenProduced(listener: (isComplete: boolean) => void): void {
+    this.#onProduced = listener;
+    if (this.#missing === 0 || this.#source === null) this.#produced();
   }
 
   /** Reads the whole message into memory, for a receiver that cannot forward it in parts. */
@@ -76,6 +77,7 @@ export class StreamedMessage extends ChunkedMessage {
     assertLe(chunk.length, this.#missing, 'a streamed message has the announced length');
     this.#missing -= chunk.length;
     this.append(chunk);
+    if (this.#missing === 0) this.#produced();
     this.#sink?.readable(chunk.length);
   }
 
@@ -91,8 +93,14 @@ export class StreamedMessage extends ChunkedMessage {
     source?.consumed(bytes);
   }
 
+  #produced(): void {
+    const listener = this.#onProduced;
+    this.#onProduced = null;
+    listener?.(this.#missing === 0);
+  }
+
   #close(): void {
-    if (this.#source !== null) this.#onEnded?.(this.#missing === 0 && this.available === 0);
+    this.#produced();
     this.#source = null;
     this.#sink = null;
     this.discard();

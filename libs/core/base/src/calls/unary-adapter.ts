@@ -85,6 +85,14 @@ class UnaryAdapter implements ServerCallEvents, UnaryResponder {
     );
   }
 
+  onHighPriority(): void {
+    this.#call.onHighPriority?.();
+  }
+
+  onShareExceeded(): void {
+    this.#call.onShareExceeded?.();
+  }
+
   onError(_call: UnaryServerCall, code: StatusCode, text: string): void {
     this.#state = 'finished';
     this.#call.end(code, text);

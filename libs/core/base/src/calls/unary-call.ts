@@ -57,12 +57,10 @@ export interface UnaryServerCall {
 }
 
 /** Receives exactly one result for each call that is not cancelled. */
-export interface UnaryResponder {
+export interface UnaryResponder extends OverloadSignals {
   /** Takes ownership of `message`. A large response to a read may be a `StreamedMessage`. */
   onResponse(call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void;
   onError(call: UnaryServerCall, code: StatusCode, text: string): void;
-  /** Reports that the client sends writes of high priority, which backpressure must not delay. */
-  onHighPriority?(): void;
 }
 
 /** Controls the fragments of one response. */
@@ -95,4 +93,12 @@ export interface UnaryClientCall extends FragmentReceiver {
   isSent: boolean;
   onResponse(message: Uint8Array | ChunkedMessage): void;
   onError(code: StatusCode, text: string, origin: EndOrigin): void;
+}
+
+/** What the overload control reports to the transport of a call. */
+export interface OverloadSignals {
+  /** The client sends writes of high priority, so its connection must not be suspended. */
+  onHighPriority?(): void;
+  /** The client sends more than an overloaded server can serve for it. */
+  onShareExceeded?(): void;
 }

@@ -33,6 +33,11 @@ export class Fifo<T> {
     return item;
   }
 
+  /** Removes the newest item. */
+  pop(): T | undefined {
+    return this.length > 1 ? this.#items.pop() : this.shift();
+  }
+
   clear(): void {
     this.#items.length = 0;
     this.#head = 0;

@@ -1,14 +1,16 @@
 /** The metrics of request scheduling. */
 import { counter, exponential, gauge, histogram } from './metric-spec.js';
 
+export const BUSIEST_CLIENT_METRIC = 'conclave_overloaded_client_ratio';
+
 export const SCHEDULING_METRICS = [
   gauge(
     'conclave_overloaded',
-    'Whether requests were rejected for their delay, or connections were suspended or dropped, in the last 5 seconds (1) or not (0).',
+    'Whether requests were rejected or abandoned for their delay, or connections were suspended or dropped, in the last 5 seconds (1) or not (0).',
     { type: ['write', 'get', 'list', 'login', 'call', 'connection'] },
   ),
   gauge(
-    'conclave_overloaded_client_ratio',
+    BUSIEST_CLIENT_METRIC,
     "The busiest client's share of the requests, during an overload. A member also reports it for each overloaded gateway.",
     { client: null, gateway: null, type: null },
   ),

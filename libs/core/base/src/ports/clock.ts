@@ -16,8 +16,6 @@ export interface Scheduler {
   yieldTo(task: () => void): void;
   /** Implements `yieldToBackground`. A scheduler with a virtual clock does not need it. */
   background?(slice: () => void): void;
-  /** How long the current request was unread, or 0 unless input keeps arriving faster than it is read. */
-  readonly inputBacklogMs?: number;
 }
 
 /**

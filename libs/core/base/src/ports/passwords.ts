@@ -11,6 +11,8 @@ export type PasswordError =
   | 'broken';
 
 export interface Passwords {
+  /** Whether a password is waiting for a thread. */
+  readonly hasBacklog?: boolean;
   /**
    * Computes a bcrypt hash. Calls `done` once and asynchronously, unless the returned function
    * cancels it first. `requestBytes` is the memory that the caller holds while it waits.

@@ -71,6 +71,10 @@ export class BcryptPasswords implements Passwords {
     this.#load = load;
   }
 
+  get hasBacklog(): boolean {
+    return this.#queued.size > 0;
+  }
+
   hash(password: string, done: HashDone, requestBytes = 0): () => void {
     if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return later(() => done('too-long', ''));
     return this.#join(Symbol(), (bcrypt) => bcrypt.hash(password, this.#cost), done, requestBytes);

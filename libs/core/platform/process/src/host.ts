@@ -1,6 +1,5 @@
 /** The real clock and scheduler, and the start-up log line that every server writes. */
 import { type Clock, Fifo, type Probe, type Scheduler } from '@conclave/base';
-import { InputPacer } from '@conclave/grpc';
 
 /** No further slice starts once an iteration's budget is spent. At least one slice always runs. */
 const BUDGET_MS_MIN = 0.25;
@@ -25,10 +24,6 @@ export class SliceScheduler implements Scheduler {
   constructor(clock: Pick<Clock, 'monotonicMs'>, yieldTo: (task: () => void) => void) {
     this.#clock = clock;
     this.yieldTo = yieldTo;
-  }
-
-  get inputBacklogMs(): number {
-    return InputPacer.backlogMs;
   }
 
   background(slice: () => void): void {

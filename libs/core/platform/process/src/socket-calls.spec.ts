@@ -8,7 +8,7 @@ import { loadSocketCalls } from './socket-calls.js';
 
 const CONNECT = `for (let i = 0; i < 48; i++) {
   const socket = require('node:net').connect(process.argv[1], '127.0.0.1');
-  socket.write('G', () => socket.unref());
+  socket.write('PRI * HTTP/2.0\\r\\n\\r\\nSM\\r\\n\\r\\n', () => socket.unref());
 }`;
 
 /** Returns the seconds until the keepalive timers of the port's connections fire. */
@@ -25,7 +25,7 @@ linuxOnly(test)(
   'a listener accepts many connections per iteration with TCP keepalive, and releases its port',
   async () => {
     const sockets: Socket[] = [];
-    const protocols = { http2: null, http1: (socket: Socket) => void sockets.push(socket) };
+    const protocols = { http1: null, http2: (socket: Socket) => void sockets.push(socket) };
     const listener = new PortListener({ protocols, socketCalls: loadSocketCalls() });
     const { url, port } = await listener.listen('http://127.0.0.1:0');
     execFileSync(process.execPath, ['-e', CONNECT, String(port)]);

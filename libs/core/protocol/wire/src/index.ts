@@ -150,13 +150,7 @@ export {
 } from './concurrency/queue-requests.js';
 export { type Recipe, type RecipeCall, type RecipeStep, Recipes } from './concurrency/recipes.js';
 export type { TimingStamp } from './raft/timing.js';
-export {
-  type PriorityTable,
-  isScheduledWrite,
-  overloadStatus,
-  priorityOf,
-  writePriority,
-} from './scheduling-rules.js';
+export { type PriorityTable, type Priority, priorityOf, writePriority } from './priorities.js';
 export {
   CERTIFICATE_IN_USE,
   type MemberSurvey,

@@ -15,7 +15,7 @@ test('counts and logs a read that reaches the warning threshold, with its key', 
     clusterId: 1n,
     memberId: 2n,
     nowMs: 0,
-    clock: { wallMs: () => 0 },
+    clock: { wallMs: () => 0, monotonicMs: () => 0 },
     onLeaderChange: () => undefined,
     latencies: { reads: 0 },
   };

@@ -4,14 +4,14 @@
  */
 import { ANONYMOUS } from '@conclave/auth';
 import {
-  type RequestHeaders,
-  type RequestRunner,
   NUMBER_MAX,
+  type RequestHeaders,
   type Revision,
   Status,
   type StatusCode,
   requestTimeoutMs,
 } from '@conclave/base';
+import type { RequestRunner } from '@conclave/overload';
 import type { ResponseResult, WriteOutcome } from '@conclave/mvcc';
 import {
   type Cancel,
@@ -98,6 +98,7 @@ export class ApiContext implements CallRecorder {
       (call.read as ReadStep<ApiContext>)(this, call, nowMs);
     },
     reject: rejectQueued,
+    exceedsShare: (call) => call.reportShareExceeded(),
     expire: (call) => call.fail('timeout'),
   };
   #isRaisingAlarm = false;
@@ -279,7 +280,8 @@ export class ApiContext implements CallRecorder {
   /** Runs `read` as soon as the member has the capacity to read keys. */
   scheduleRead(call: UnaryCall, read: ReadStep<ApiContext>, isList: boolean, nowMs: number): void {
     call.read = read;
-    this.schedulers.read(call, this.#readRunner, isList, nowMs);
+    if (call.scope.requestType === null) read(this, call, nowMs);
+    else this.schedulers.submit(call, this.#readRunner, isList ? 'list' : 'get', nowMs);
   }
 
   /** Like `linearizable`, unless the call's metadata selects a serializable read. */

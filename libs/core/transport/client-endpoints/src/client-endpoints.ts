@@ -4,6 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import type { CallHandler, Probe, Tracer } from '@conclave/base';
+import type { InputScheduler } from '@conclave/overload';
 import {
   createGrpcServer,
   type GrpcLimits,
@@ -19,9 +20,10 @@ import {
   PortListener,
   type SocketCalls,
   type Tls,
+  createInputScheduler,
   identityOf,
 } from '@conclave/sockets';
-import { ElectionService, EtcdError, LeaseService, WatchService } from '@conclave/wire';
+import { ElectionService, EtcdError, WatchService } from '@conclave/wire';
 import { readAuthStatus } from './services/auth-status.js';
 import { etcdServices } from './services/etcd-services.js';
 import { HealthHttp, type StoreCheck, storeCheck } from './health/health-http.js';
@@ -83,6 +85,7 @@ export class ClientEndpoints {
   readonly #health: HealthHandler;
   readonly #limits: EndpointLimits;
   readonly #probe: Probe;
+  readonly #input: InputScheduler;
   readonly #reusePort: boolean;
   readonly #files: OpenFiles | undefined;
   readonly #socketCalls: SocketCalls | null;
@@ -99,6 +102,7 @@ export class ClientEndpoints {
     const { handler, view, probe, exposition } = ports;
     this.#health = new HealthHandler(view);
     this.#probe = probe;
+    this.#input = createInputScheduler(probe);
     this.#reusePort = options.reusePort ?? false;
     this.#files = ports.files;
     this.#socketCalls = ports.socketCalls ?? null;
@@ -113,12 +117,7 @@ export class ClientEndpoints {
       ports.tracer ?? null,
       options.certificateIsUser ?? false,
     );
-    const limits = grpcLimits({
-      pausableMethods: PAUSABLE_METHODS,
-      overloadMessage: EtcdError.TOO_MANY_REQUESTS,
-      renewal: LeaseService.leaseKeepAlive,
-      ...options.limits,
-    });
+    const limits = grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits });
     this.#limits = new EndpointLimits(limits, options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS);
     const store = storeCheck(
       handler,
@@ -147,6 +146,7 @@ export class ClientEndpoints {
     this.#http = new Http1Server({
       handler: httpRouter({ guard, metricsOnly: false, extension, rejectRedirect, hints }, routes),
       limits: HTTP_LIMITS,
+      input: this.#input,
       upgrade: (...request) => this.#optional.some((one) => one.upgrade?.(...request)),
     });
     this.#grpc = createGrpcServer({
@@ -156,6 +156,7 @@ export class ClientEndpoints {
       ]),
       limits,
       shutdownMessage: EtcdError.STOPPED,
+      input: this.#input,
       probe,
     });
     this.#metricsHttp = new Http1Server({
@@ -189,7 +190,7 @@ export class ClientEndpoints {
         http1: protocols === 'grpc' ? null : (socket) => http.accept(socket),
       },
       ...(this.#files === undefined ? {} : { files: this.#files }),
-      socketCalls: protocols === 'metrics' ? null : this.#socketCalls,
+      ...(protocols !== 'metrics' && { socketCalls: this.#socketCalls, input: this.#input }),
       firstByteMs: CONNECTION_SETUP_MS,
       handshakeMs: CONNECTION_SETUP_MS,
       reusePort: this.#reusePort,

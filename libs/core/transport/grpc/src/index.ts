@@ -48,4 +48,3 @@ export { writeInteger, writeText } from './hpack/hpack-encoder.js';
 export { FIELD_OVERHEAD_BYTES, STATIC_COUNT } from './hpack/hpack-table.js';
 export { type HeaderLimits, huffmanScratch } from './hpack/hpack-decoder.js';
 export { type HeaderOutcome, HeaderReader } from './http2/header-blocks.js';
-export { InputPacer } from './server/input-pacer.js';

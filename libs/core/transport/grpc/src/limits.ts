@@ -71,10 +71,6 @@ export interface GrpcLimits {
    */
   readonly pausableMethods: readonly string[];
   readonly pausedBytesMax: number;
-  /** A connection is throttled if a unary call ends on arrival with this status message. */
-  readonly overloadMessage: string | null;
-  /** A client of this method's service is suspended only while its last call of the method is open. */
-  readonly renewal: { readonly service: string; readonly path: string } | null;
 }
 
 export const DEFAULT_GRPC_LIMITS: GrpcLimits = Object.freeze({
@@ -106,8 +102,6 @@ export const DEFAULT_GRPC_LIMITS: GrpcLimits = Object.freeze({
   idleMs: 0,
   stalledMs: 30_000,
   pausableMethods: [],
-  overloadMessage: null,
-  renewal: null,
   pausedBytesMax: 32 * 1024 * 1024,
 });
 

@@ -4,14 +4,8 @@
  * It reports the leader and membership on connect, on every change, and as a heartbeat, so that
  * callers detect a partitioned or stopped member by its silence.
  */
-import {
-  BusiestClientGauge,
-  type CallHandler,
-  type ProbeSeries,
-  hexId,
-  peerAt,
-  seriesOf,
-} from '@conclave/base';
+import { type CallHandler, type ProbeSeries, hexId, peerAt, seriesOf } from '@conclave/base';
+import { BusiestClientGauge } from '@conclave/overload';
 import type { GatewayLink, Hello, MembersFrame } from '@conclave/wire';
 import { type Beat, startBeat } from './beat.js';
 import { MuxServer } from '@conclave/call-mux';

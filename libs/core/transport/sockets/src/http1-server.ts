@@ -6,12 +6,13 @@
  * hook declines is served as an ordinary request (RFC 9110 section 7.8), because some clients offer
  * `h2c` with every request.
  */
-import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { Socket } from 'node:net';
 
 import { timerMs } from '@conclave/base';
-import { Http1Backpressure } from './http1-backpressure.js';
+import { type InputScheduler, httpExemption } from '@conclave/overload';
+import { addressOf } from './peer-identity.js';
 
 export interface Http1Limits {
   /** The size of the request line and headers. Larger requests get 431. */
@@ -36,6 +37,8 @@ export interface Http1ServerOptions {
   readonly handler: Http1Handler;
   readonly upgrade?: UpgradeHook;
   readonly limits?: Partial<Http1Limits>;
+  /** Without it, each request starts at once. */
+  readonly input?: InputScheduler;
 }
 
 /** The maximum number of queued requests per connection. */
@@ -52,17 +55,6 @@ const errorResponse = (status: string): string =>
 const BAD_REQUEST = errorResponse('400 Bad Request');
 const TOO_LARGE = errorResponse('431 Request Header Fields Too Large');
 
-const TOO_MANY_REQUESTS = 429;
-
-function responseClass(backpressure: Http1Backpressure): typeof ServerResponse {
-  return class<Request extends IncomingMessage> extends ServerResponse<Request> {
-    override writeHead(status: number, ...rest: unknown[]): this {
-      if (status === TOO_MANY_REQUESTS && backpressure.isBusy) this.shouldKeepAlive = false;
-      return super.writeHead(status, ...(rest as []));
-    }
-  };
-}
-
 export class Http1Server {
   readonly #server: Server;
   readonly #limits: Http1Limits;
@@ -72,7 +64,7 @@ export class Http1Server {
    * Open sockets and their requests. The first request is in progress, and the others are queued.
    */
   readonly #connections = new Map<Duplex, Exchange[]>();
-  readonly #backpressure = new Http1Backpressure((socket) => this.#start(socket));
+  readonly #input: InputScheduler | null;
   #isShuttingDown = false;
   #whenEmpty: (() => void) | null = null;
 
@@ -80,10 +72,10 @@ export class Http1Server {
     this.#limits = { ...DEFAULT_HTTP1_LIMITS, ...options.limits };
     this.#handler = options.handler;
     this.#upgrade = options.upgrade ?? null;
+    this.#input = options.input ?? null;
     const serverOptions = {
       maxHeaderSize: this.#limits.headerBytesMax,
       noDelay: true,
-      ServerResponse: responseClass(this.#backpressure),
       // Node.js 26 consumes the body of an upgrade request, which then could not be served again.
       shouldUpgradeCallback: ({ method, headers }: IncomingMessage): boolean =>
         method === 'GET' && headers.upgrade?.toLowerCase() !== 'h2c',
@@ -110,11 +102,6 @@ export class Http1Server {
 
   /** Takes ownership of a socket whose next byte starts a request. */
   accept(socket: Socket): void {
-    // The streams of HTTP/2 arrive as in-process sockets, and have their own backpressure.
-    if (!(socket instanceof Socket && this.#backpressure.defers(socket))) this.#start(socket);
-  }
-
-  #start(socket: Socket): void {
     if (this.#isShuttingDown) {
       socket.destroy();
       return;
@@ -132,7 +119,6 @@ export class Http1Server {
   /** Closes idle connections now, and busy ones after their response or after `graceMs`. */
   shutdown(graceMs: number, done: () => void): void {
     this.#isShuttingDown = true;
-    this.#backpressure.close();
     for (const [socket, requests] of this.#connections) if (requests.length === 0) socket.destroy();
     if (this.#connections.size === 0) {
       setImmediate(done);
@@ -175,8 +161,14 @@ export class Http1Server {
       if (this.#isShuttingDown) response.setHeader('connection', 'close');
       this.#handler(request, response);
     };
-    if (socket instanceof Socket) this.#backpressure.schedule(request, response, start);
-    else start();
+    // The streams of HTTP/2 arrive as in-process sockets, and their connection has had its turn.
+    const input = httpExemption(request.method, request.url) === 'request' ? null : this.#input;
+    if (input === null || !(socket instanceof Socket)) return start();
+    input.submit(addressOf(socket), 'request', {
+      run: start,
+      drop: () => void socket.destroy(),
+      hasLeft: () => request.destroyed,
+    });
   }
 
   #onResponseClosed(socket: Duplex): void {

@@ -22,6 +22,7 @@ export type { SocketCalls } from './listening-socket.js';
 export { ListenError, memberUrlError, parseListenUrl } from './listen-url.js';
 export { checkPemFile, readPemFile } from './x509/pem-file.js';
 export { clientOriginOf } from './client-origin.js';
+export { createInputScheduler } from './system-input.js';
 export { identify, identityOf, remoteIp } from './peer-identity.js';
 export { resolveSrv } from './resolve-srv.js';
 export { defaultCertificates, trustHostStore } from './tls/host-store.js';

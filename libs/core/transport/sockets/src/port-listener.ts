@@ -16,13 +16,15 @@
 import { lstatSync, unlinkSync } from 'node:fs';
 import { isIPv6, type ListenOptions, type Socket } from 'node:net';
 import { NO_PROBE, type PeerIdentity, type Probe, timerMs } from '@conclave/base';
+import type { InputScheduler } from '@conclave/overload';
 import type { AddressRule } from './tls/address-rule.js';
 import { Handshakes } from './tls/handshakes.js';
 import { closeWithHttpError } from './close-with-http-error.js';
 import { DescriptorBudget, type OpenFiles } from './descriptor-budget.js';
 import { ListenError, type ListenAddress, listenAdvice, parseListenUrl } from './listen-url.js';
 import { type ListeningSocket, openListeningSocket, type SocketCalls } from './listening-socket.js';
-import { identityOf } from './peer-identity.js';
+import { addressOf, identityOf } from './peer-identity.js';
+import { createInputScheduler } from './system-input.js';
 import type { Tls } from './tls/tls.js';
 import { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
 
@@ -44,6 +46,8 @@ export interface PortListenerOptions {
   readonly files?: OpenFiles;
   /** Lets a busy process accept many connections at once. */
   readonly socketCalls?: SocketCalls | null;
+  /** By default, the listener creates one that reports no overload. */
+  readonly input?: InputScheduler;
   /** Set for peer ports, which may use part of the reserved file descriptors. */
   readonly isForPeers?: boolean;
   /** Sets SO_REUSEPORT. Requires `canReusePort()`. */
@@ -78,11 +82,8 @@ const HANDSHAKES_MAX = 4_000;
 const PLAIN_TO_TLS =
   'Client sent an HTTP request to an HTTPS server: this port requires TLS; use https://';
 const TLS_TO_PLAIN = 'this port serves plain HTTP, not TLS; use http://';
-/**
- * Node.js reads from up to 49,000 ready sockets in one event-loop iteration, and starting a connection
- * takes about 0.2 ms.
- */
-const DISPATCHES_PER_ITERATION = 64;
+/** A socket that waits for its start is read up to this size. A ClientHello is usually below 2 KiB. */
+const WAITING_BYTES_MAX = 16 * 1024;
 const ANY_IPV4 = '0.0.0.0';
 /** Refused clients retry constantly, so the warning is logged once a minute. */
 const FULL_LINES_PER_SECOND = 1 / 60;
@@ -117,12 +118,9 @@ export class PortListener {
   readonly #handshakes: Handshakes | null;
   /** Keyed by the bound address. */
   readonly #bindings = new Map<string, Binding>();
-  /** Sockets whose protocol is not known yet. */
+  /** Sockets whose protocol is not known yet, or that wait for their start. */
   readonly #unknown = new Set<Socket>();
-  /** Plaintext sockets that wait for a later iteration, each with the function that dispatches it. */
-  readonly #deferred = new Map<Socket, () => void>();
-  /** In this iteration. */
-  #dispatches = 0;
+  readonly #input: InputScheduler;
   #sockets = 0;
 
   constructor(options: PortListenerOptions) {
@@ -133,6 +131,7 @@ export class PortListener {
     this.#reusePort = options.reusePort ?? false;
     this.#socketCalls = options.socketCalls ?? null;
     this.#probe = options.probe ?? NO_PROBE;
+    this.#input = options.input ?? createInputScheduler(NO_PROBE);
     this.#handshakes = options.tls ? this.#createHandshakes(options.tls, options) : null;
   }
 
@@ -201,8 +200,7 @@ export class PortListener {
     const sharing = this.#reusePort && at.path === undefined ? { reusePort: true } : {};
     const server = await openListeningSocket(
       { ...at, ...sharing },
-      this.#socketCalls,
-      this.#probe,
+      { calls: this.#socketCalls, input: this.#input, probe: this.#probe },
       (socket) => this.#accept(socket, modes),
     );
     return { server, modes };
@@ -225,8 +223,6 @@ export class PortListener {
     this.#bindings.clear();
     for (const socket of this.#unknown) socket.destroy();
     this.#unknown.clear();
-    for (const socket of this.#deferred.keys()) socket.destroy();
-    this.#deferred.clear();
     this.#handshakes?.close();
   }
 
@@ -250,27 +246,32 @@ export class PortListener {
     this.#detectProtocol(socket, (protocol, seen) => {
       const mode = protocol === 'tls' ? 'tls' : 'plaintext';
       if (!modes.has(mode)) return this.#rejectWrongMode(socket, protocol, seen);
-      if (protocol !== 'tls')
-        return this.#pace(socket, () => this.#dispatch(socket, protocol, seen));
-      socket.unshift(seen);
-      this.#handshakes?.accept(socket);
+      this.#schedule(socket, protocol, seen);
     });
   }
 
-  #pace(socket: Socket, dispatch: () => void): void {
-    if (this.#dispatches >= DISPATCHES_PER_ITERATION)
-      return void this.#deferred.set(socket, dispatch);
-    if (this.#dispatches++ === 0) setImmediate(() => this.#nextIteration());
-    dispatch();
+  /** A socket is read while it waits, because only that shows whether its client has left. */
+  #schedule(socket: Socket, protocol: Protocol, first: Buffer): void {
+    let seen = first;
+    const onData = (chunk: Buffer): void => {
+      seen = Buffer.concat([seen, chunk]);
+      if (seen.length >= WAITING_BYTES_MAX) socket.pause();
+    };
+    this.#unknown.add(socket);
+    const waits = this.#input.submit(addressOf(socket), protocol, {
+      run: () => this.#start(socket.off('data', onData).pause(), protocol, seen),
+      drop: () => void this.#unknown.delete(socket.destroy()),
+      hasLeft: () => socket.destroyed,
+    });
+    if (waits) socket.on('data', onData).resume();
   }
 
-  #nextIteration(): void {
-    this.#dispatches = 0;
-    for (const [socket, dispatch] of this.#deferred) {
-      if (this.#dispatches >= DISPATCHES_PER_ITERATION) return;
-      this.#deferred.delete(socket);
-      if (!socket.destroyed) this.#pace(socket, dispatch);
-    }
+  #start(socket: Socket, protocol: Protocol, seen: Buffer): void {
+    this.#unknown.delete(socket);
+    if (socket.destroyed) return;
+    if (protocol !== 'tls') return this.#dispatch(socket, protocol, seen);
+    socket.unshift(seen);
+    this.#handshakes?.accept(socket);
   }
 
   /** Calls `done` at most once, with the socket paused. */

@@ -1,6 +1,6 @@
 /** HTTP clients that disconnect while their requests are queued. */
 import { connect } from 'node:net';
-import { RequestScheduler, type ScheduledRequest } from '@conclave/base';
+import { RequestScheduler, type ScheduledRequest } from '@conclave/overload';
 import { PlainBench, SERVERS } from '../testing/plain-bench.js';
 
 describe.each(SERVERS)('on a %s', (server) => {
@@ -21,7 +21,9 @@ describe.each(SERVERS)('on a %s', (server) => {
       this: RequestScheduler,
       ...args
     ) {
-      if (held !== null || bench.calls.at(-1) !== method) return submit.apply(this, args);
+      const isInput = 'task' in args[0];
+      if (isInput || held !== null || bench.calls.at(-1) !== method)
+        return submit.apply(this, args);
       [held] = args;
       resume = () => submit.apply(this, args);
     });

@@ -1,7 +1,8 @@
 /** Keys, TTLs, lists and credentials in the plain HTTP API, on a member and on a gateway. */
 import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
-import { RequestScheduler, encodeUtf8, formatSessionUuid } from '@conclave/base';
+import { encodeUtf8, formatSessionUuid } from '@conclave/base';
+import { RequestScheduler } from '@conclave/overload';
 import { AuthService, KvService, LeaseService, PermissionType, QuotaService } from '@conclave/wire';
 import { leaseIdOf, legacyLeaseId } from './key-leases.js';
 import { LISTED_ORIGIN, PlainBench, SERVERS, basic } from '../testing/plain-bench.js';
@@ -171,7 +172,9 @@ describe.each(SERVERS)('on a %s', (server) => {
     const { headers } = await bench.send('PUT /api/keys/service?ttl=600');
     const submit = jest
       .spyOn(RequestScheduler.prototype, 'submit')
-      .mockImplementation((request, runner) => runner.reject(request));
+      .mockImplementation((request, runner, _timeoutMs, nowMs) =>
+        'task' in request ? runner.start(request, nowMs) : runner.reject(request),
+      );
     try {
       const get = await bench.send('GET /api/keys/service', { 'conclave-urgent': 'true' });
       const renewal = await bench.send('POST /api/renew/service', {

@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
 import { assertDefined, jsonText } from '@conclave/base';
+import { httpExemption } from '@conclave/overload';
 import type { EndpointFactory, HttpGuard } from '@conclave/client-endpoints';
 import { AuthService, type RangeResponse } from '@conclave/wire';
 import { BodyReader } from '../body-reader.js';
@@ -175,7 +176,7 @@ class PlainApi {
     const isSubscriber = serve === streamEvents || target.text('wait') !== null;
     const bytes = isSubscriber ? subscriberBytes(message) : 0;
     this.#checkCapacity(bytes);
-    const isUrgent = serve === renewKey || serve === streamEvents;
+    const isUrgent = httpExemption(message.method, message.url) !== 'none';
     const caller = new ApiCaller(this.#callerPorts, message, route.path, isUrgent);
     response.on('close', () => caller.cancellation.cancel());
     this.#requests += Number(!isSubscriber);

@@ -1,4 +1,4 @@
-import type { PriorityTable } from '../scheduling-rules.js';
+import type { PriorityTable } from '../priorities.js';
 import type { Index, Metadata, StatusCode, Term, WriteSequence } from '@conclave/base';
 import type { TimelineStamp, TimelineSummary } from '../raft/timeline.js';
 import type { SnapshotMeta } from '../raft/message.js';

@@ -4,7 +4,7 @@ import type { ByteReader } from '../format/byte-reader.js';
 import type { ByteWriter } from '../format/byte-writer.js';
 import { putSummary, readSummary } from '../raft/timeline.js';
 import { QUOTA_PREFIX_BYTES_MAX } from '../quota-constants.js';
-import { PRIORITY_LEVELS } from '../scheduling-rules.js';
+import { PRIORITY_LEVELS } from '../priorities.js';
 import { FrameType, NAME_BYTES_MAX, putUrls, readUrls, truncate } from './fields-codec.js';
 import type { LinkMember, MembersFrame } from './frame.js';
 import { Revocations } from '../generated/index.js';

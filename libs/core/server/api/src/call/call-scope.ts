@@ -13,6 +13,7 @@ import {
   type WriteSequence,
   decodeUtf8,
 } from '@conclave/base';
+import { type RequestType, requestTypeOf } from '@conclave/overload';
 import type { KeyGlob } from '@conclave/mvcc';
 import type { Cancel, ReplicaView, RequestOrigin } from '@conclave/replica';
 import { InsightService, MaintenanceService, type MethodRow } from '@conclave/wire';
@@ -43,7 +44,7 @@ export class CallScope {
   readonly origin: RequestOrigin;
   readonly hasGlob: boolean;
   readonly requiresLeader: boolean;
-  readonly isUrgent: boolean;
+  readonly requestType: RequestType | null;
   readonly gate: CallGate | null;
   readonly #hasValidVersion: boolean;
   #glob: KeyGlob | string | null = null;
@@ -60,7 +61,7 @@ export class CallScope {
     this.origin = originOf(headers);
     this.hasGlob = hasGlob(metadata);
     this.requiresLeader = metadata.get('hasleader') === 'true';
-    this.isUrgent = headers.isUrgent === true || metadata.has(URGENT);
+    this.requestType = requestTypeOf(row.path, headers.isUrgent === true || metadata.has(URGENT));
     this.#hasValidVersion = isUtf8(metadata.get('client-api-version'));
   }
 

@@ -1,19 +1,12 @@
 /** Admits the unary calls that share one set of request headers, and runs their method. */
+import { Status, type UnaryHandler, type UnaryResponder, type WriteSequence } from '@conclave/base';
+import type { RequestRunner } from '@conclave/overload';
 import {
-  type RequestRunner,
-  Status,
-  type UnaryHandler,
-  type UnaryResponder,
-  type WriteSequence,
-} from '@conclave/base';
-import {
-  AuthService,
   DecodeError,
   ElectionService,
   KvService,
   LockService,
   copyOf,
-  isScheduledWrite,
   writePriority,
 } from '@conclave/wire';
 import { awaitAdmission, mayBegin } from './admission.js';
@@ -32,7 +25,7 @@ export class MethodHandler implements UnaryHandler, RequestRunner<UnaryCall> {
   readonly #copiesRequest: boolean;
   /** A call may wait for longer than the TTL of its token. */
   readonly #isLongLived: boolean;
-  readonly #isLogin: boolean;
+  /** A read is scheduled later, when it has been confirmed. */
   readonly #isScheduled: boolean;
   /** Consecutive linearizable reads in a batch share one reading of the clock. */
   #sharedStartMs = NO_TIME;
@@ -44,8 +37,7 @@ export class MethodHandler implements UnaryHandler, RequestRunner<UnaryCall> {
     this.#method = method;
     this.#copiesRequest = service !== KvService.put.service;
     this.#isLongLived = path === LockService.lock.path || path === ElectionService.campaign.path;
-    this.#isLogin = path === AuthService.authenticate.path;
-    this.#isScheduled = this.#isLogin || isScheduledWrite(path);
+    this.#isScheduled = scope.requestType === 'write' || scope.requestType === 'login';
   }
 
   handle(
@@ -101,18 +93,24 @@ export class MethodHandler implements UnaryHandler, RequestRunner<UnaryCall> {
     call.isStarted = true;
     if (!this.#isScheduled) return this.start(call);
     const { replica, schedulers, options } = this.#api;
-    if (this.#isLogin) return schedulers.login(call, this);
+    if (this.#scope.requestType === 'login')
+      return schedulers.submit(call, this, 'login', call.startMs);
     const priority = writePriority(
       replica.machine.quotas.priorities,
       this.#scope.row.path,
       call.request,
       options.maxTxnOps,
     );
-    schedulers.write(call, this, priority);
+    if (priority === 'high') call.reportHighPriority();
+    schedulers.submit(call, this, 'write', call.startMs, priority);
   }
 
   reject(call: UnaryCall): void {
     rejectQueued(call);
+  }
+
+  exceedsShare(call: UnaryCall): void {
+    call.reportShareExceeded();
   }
 
   expire(call: UnaryCall): void {

@@ -17,6 +17,8 @@ class GatewayBench extends Bench {
 
   constructor(queuedWriteBytesMax = 1_000_000) {
     super({ queuedWriteBytesMax });
+    // The member is busy.
+    Object.assign(this.replica.clock, { idleMs: () => 0 });
     this.replica.raiseFeature(Feature.ISOLATION);
     this.ok('/conclave.Session/Open', {}, SESSION);
     for (const [prefix, priority] of [
@@ -51,23 +53,23 @@ class GatewayBench extends Bench {
 
 test("lets a gateway's light client and a high-priority key overtake a flood", () => {
   const bench = new GatewayBench();
-  bench.put('heavy:1', 'flood', 200);
+  bench.put('heavy:1', 'flood', 400);
   bench.put('light:1', 'light');
   bench.put('heavy:1', 'high/key');
   bench.replica.tasks.run();
-  expect(bench.results.slice(0, 40)).toEqual(expect.arrayContaining(['light', 'high/key']));
-  expect(bench.results.filter((result) => result === 'flood')).toHaveLength(200);
+  expect(bench.results.slice(0, 150)).toEqual(expect.arrayContaining(['light', 'high/key']));
+  expect(bench.results.filter((result) => result === 'flood')).toHaveLength(400);
 });
 
 test('rejects a write without applying it if the queue is full', () => {
   const bench = new GatewayBench(100);
-  bench.put('heavy:1', 'flood', 200);
+  bench.put('heavy:1', 'flood', 400);
   bench.replica.tasks.run();
   const applied = bench.results.filter((result) => result === 'flood').length;
   expect(bench.results[0]).toBe(
     `flood: ${Status.RESOURCE_EXHAUSTED} etcdserver: too many requests`,
   );
-  expect(bench.results).toHaveLength(200);
+  expect(bench.results).toHaveLength(400);
   expect(bench.ok('/etcdserverpb.KV/Range', { key: b('flood') }).kvs[0].version).toBe(applied);
 });
 

@@ -7,22 +7,20 @@
  */
 import { type Caller, ANONYMOUS } from '@conclave/auth';
 import {
-  EMPTY_BYTES,
   type ChunkedMessage,
+  EMPTY_BYTES,
   type RequestHeaders,
-  type RequestScheduler,
   type Revision,
-  type ScheduledRequest,
   Status,
   type StatusCode,
   StreamedMessage,
-  type Ticket,
   type TraceSpan,
   type UnaryResponder,
   type UnaryServerCall,
   type WriteSequence,
   withWriteSequence,
 } from '@conclave/base';
+import type { RequestScheduler, ScheduledRequest, Ticket } from '@conclave/overload';
 import type { Cancel, GroupCancel, RequestOrigin, Proposal, ReadRound } from '@conclave/replica';
 import type { MethodRow, RangeRequest } from '@conclave/wire';
 import type { CallScope } from './call-scope.js';
@@ -186,10 +184,14 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledRequest {
     if (this.isFinished) return;
     if (message instanceof StreamedMessage && this.entry === 0)
       this.scheduler?.streaming(this, message);
-    else this.scheduler?.finished(this, true, message.length, nowMs);
+    else this.scheduler?.finished(this, message.length, nowMs);
     this.#finish(Status.OK, message.length, nowMs);
     this.#onFinished?.(false);
     this.#responder.onResponse(this, message);
+  }
+
+  reportShareExceeded(): void {
+    this.#responder.onShareExceeded?.();
   }
 
   reportHighPriority(): void {
@@ -204,8 +206,7 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledRequest {
   end(code: StatusCode, message: string): void {
     if (this.isFinished) return;
     const { nowMs } = this.#recorder;
-    if (code === Status.UNAVAILABLE) this.scheduler?.abandoned(this, nowMs);
-    else this.scheduler?.finished(this, this.entry !== 0, 0, nowMs);
+    this.scheduler?.finished(this, 0, nowMs);
     this.#finish(code, 0, nowMs);
     this.#onFinished?.(false);
     this.#responder.onError(this, code, message);
@@ -215,7 +216,7 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledRequest {
     if (this.isFinished) return;
     const cancel = this.#cancel;
     const { nowMs } = this.#recorder;
-    this.scheduler?.abandoned(this, nowMs);
+    this.scheduler?.abandoned(this);
     // The client measures its deadline on its own clock, so allow a margin.
     const isLate = this.timeoutMs !== null && nowMs - this.startMs >= 0.95 * this.timeoutMs;
     this.#finish(isLate ? Status.DEADLINE_EXCEEDED : Status.CANCELLED, 0, nowMs);

@@ -38,7 +38,6 @@ export function range(api: ApiContext, call: UnaryCall, body: Uint8Array): void 
   if (!request.serializable && api.replica.isLearner) return call.fail('not-for-learner');
   const error = checkRange(request);
   if (error !== null) return call.fail(error);
-  if (api.schedulers.shedsRead(call, request.rangeEnd.length > 0)) return;
   const { glob } = call.scope;
   if (typeof glob === 'string') return call.end(Status.INVALID_ARGUMENT, glob);
   call.range = narrowToGlob(request, glob);
@@ -130,7 +129,7 @@ export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
 function startReadTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
   call.metricType = 'ReadonlyTxn';
   // It was scheduled as a write, because it had not been decoded.
-  call.scheduler?.finished(call, false, 0, api.nowMs);
+  call.scheduler?.finished(call, 0, api.nowMs);
   const schedule = (): void =>
     api.scheduleRead(call, () => readTxn(api, call, request), true, api.nowMs);
   if (isSerializable(request)) schedule();

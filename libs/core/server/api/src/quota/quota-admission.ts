@@ -3,17 +3,11 @@
  * depend on this member's clock and disk, so they cannot be checked when the entry is applied.
  * Both apply only to puts, in either branch of a transaction.
  */
-import {
-  type ByteString,
-  type Probe,
-  Status,
-  escapeBytes,
-  toByteString,
-  type Priority,
-} from '@conclave/base';
+import { type ByteString, type Probe, Status, escapeBytes, toByteString } from '@conclave/base';
 import { type PrefixUsage, putKeys } from '@conclave/mvcc';
 import { effectivePriority } from '@conclave/statemachine';
 import {
+  type Priority,
   type PutRequest,
   QuotaError,
   type QuotaLimits,

@@ -1,7 +1,7 @@
 /** The Quota service, which manages the quotas by key prefix. */
-import type { Priority } from '@conclave/base';
 import { Feature, isValidQuota } from '@conclave/statemachine';
 import {
+  type Priority,
   QuotaListRequest,
   QuotaListResponse,
   QuotaRemoveRequest,

@@ -7,12 +7,12 @@ import {
   type ByteString,
   type EngineOp,
   type EngineRow,
-  type Priority,
   fromByteString,
   toByteString,
 } from '@conclave/base';
 import type { PrefixUsage, UsageTracker } from '@conclave/mvcc';
 import {
+  type Priority,
   type PriorityTable,
   QUOTA_PREFIX_BYTES_MAX,
   QuotaLimits,

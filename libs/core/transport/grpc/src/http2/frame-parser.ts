@@ -94,15 +94,17 @@ export class FrameParser {
     return ids;
   }
 
-  /** Parses a chunk. The sink may retain views of it. */
-  push(chunk: Buffer): void {
+  /** Parses up to `framesMax` frames of a chunk, and returns their length. The sink may retain views of it. */
+  push(chunk: Buffer, framesMax = 0x3fffffff): number {
     let at = 0;
+    let frames = 0;
     while (at < chunk.length && !this.#isStopped) {
       switch (this.#mode) {
         case Mode.Preface:
           at = this.#readPreface(chunk, at);
           break;
         case Mode.Header:
+          if (frames++ === framesMax) return at;
           at = this.#readHeader(chunk, at);
           break;
         case Mode.Body:
@@ -116,6 +118,7 @@ export class FrameParser {
           break;
       }
     }
+    return chunk.length;
   }
 
   #fail(code: ErrorCode, reason: string): void {

@@ -11,13 +11,14 @@
  */
 import type { Duplex } from 'node:stream';
 import { type PeerIdentity, unreachable } from '@conclave/base';
+import type { InputScheduler, PacedConnection } from '@conclave/overload';
 import { type ServerConnectionEvents, RequestFrameReader } from './request-frame-reader.js';
 import { ControlQueue, DRAIN_PING, KEEPALIVE_PING } from '../http2/control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
 import { FloodCounters, PingPolicy } from './floods.js';
 import { FrameParser } from '../http2/frame-parser.js';
 import { ErrorCode, Flag, STREAM_ID_MAX } from '../http2/frames.js';
-import type { InputPacer, PacedInput } from './input-pacer.js';
+import { PacedSocket } from './paced-socket.js';
 import type { GrpcLimits } from '../limits.js';
 import { FlushQueue, type OutBuffer, SOCKET_BUFFER_BYTES_MAX } from '../http2/out-buffer.js';
 import type { RequestHeaderReader } from './request-header-reader.js';
@@ -30,7 +31,7 @@ export interface ConnectionHost {
   readonly limits: GrpcLimits;
   readonly deadlines: DeadlineWheel;
   readonly flushes: Pick<FlushQueue, 'add'>;
-  readonly input: Pick<InputPacer, 'read'>;
+  readonly input: InputScheduler;
   connectionClosed(connection: Http2ServerConnection): void;
   /** Reports a client that violated the protocol or a limit. */
   rejected(address: string, reason: string): void;
@@ -41,6 +42,9 @@ const DRAIN_MS = 5000;
 /** How long a client has to read the final bytes. */
 const LINGER_MS = 1000;
 
+/** One read can open a thousand watches. A call has two frames, and this many take about 10 ms. */
+const FRAMES_PER_TURN = 512;
+
 const nowMs = (): number => performance.now();
 
 export class Http2ServerConnection implements StreamOwner, ServerConnectionEvents, ConnectionState {
@@ -50,7 +54,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
   readonly control = new ControlQueue();
   readonly pings: PingPolicy;
   readonly floods: FloodCounters;
-  readonly input: PacedInput;
+  readonly input: PacedConnection;
   readonly #socket: Duplex;
   readonly #host: ConnectionHost;
   readonly #streams: StreamDispatcher;
@@ -84,41 +88,39 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.#watchdog = new Watchdog(limits, openedMs);
     queueServerSettings(this.control, limits);
     this.markDirty();
-    this.input = this.#listen();
+    this.input = PacedSocket.attach(socket, this, host.input);
+    this.#listen();
   }
 
-  #listen(): PacedInput {
+  #listen(): void {
     const socket = this.#socket;
-    const input = this.#host.input.read(socket, this);
     // Deferred, so that a large response to a fast reader does not block the event loop.
     socket.on('drain', () => setImmediate(() => this.markDirty()));
     socket.on('end', () => this.#close());
     socket.on('error', () => this.destroy());
     socket.on('close', () => this.destroy());
     socket.resume();
-    return input;
   }
 
-  process(chunk: Buffer, isLate: boolean, bytes: number): number {
-    const { lastStreamId } = this.#streams;
+  process(chunk: Buffer, isLate: boolean): number {
     this.#watchdog.onReceived();
     this.#streams.canceled = isLate ? this.#parser.resetsIn(chunk) : null;
-    this.#parser.push(bytes < chunk.length ? chunk.subarray(0, bytes) : chunk);
+    const bytes = this.#parser.push(chunk, FRAMES_PER_TURN);
     this.#streams.readEnded();
-    // Clients use odd stream IDs.
-    return (this.#streams.lastStreamId - lastStreamId) >> 1;
+    return bytes;
   }
 
-  allowStreams(count: number): void {
-    if (this.#state !== 'closing' && this.#state !== 'closed') this.#streams.allowStreams(count);
+  get callsOpened(): number {
+    return this.#streams.callsOpened;
+  }
+
+  setSuspended(isSuspended: boolean): void {
+    if (this.#state !== 'closing' && this.#state !== 'closed')
+      this.#streams.setSuspended(isSuspended);
   }
 
   get isSuspendable(): boolean {
     return this.#state === 'open' && this.#streams.isSuspendable;
-  }
-
-  countUnanswered(): number {
-    return this.#streams.countUnanswered();
   }
 
   get callCount(): number {
@@ -206,8 +208,6 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.control.writeTo(out);
     this.#streams.write(out);
     this.#writtenBytes += out.end();
-    // The rest of the output may need a WINDOW_UPDATE.
-    if (this.#streams.queuedBytes > 0) this.input.release();
     if (this.#state === 'leaving' && this.#streams.size === 0) this.#close();
     if (this.#state !== 'closing') return;
     this.#isEnded = true;

@@ -6,11 +6,11 @@
  */
 import type { Duplex } from 'node:stream';
 
-import { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from '@conclave/sockets';
+import { LOGS_PER_SECOND, LOG_BURST, TokenBucket, createInputScheduler } from '@conclave/sockets';
 import { type CallHandler, NO_PROBE, type PeerIdentity, type Probe, timerMs } from '@conclave/base';
+import type { InputScheduler } from '@conclave/overload';
 
 import { type ConnectionHost, Http2ServerConnection } from './connection.js';
-import { InputPacer } from './input-pacer.js';
 import { DeadlineWheel } from '../deadlines.js';
 import { huffmanScratch } from '../hpack/hpack-decoder.js';
 import { type GrpcLimits, grpcLimits } from '../limits.js';
@@ -29,6 +29,7 @@ export interface GrpcServerOptions {
   /** The status message for calls that are still open when the grace period ends. */
   readonly shutdownMessage?: string;
   readonly probe?: Probe;
+  readonly input?: InputScheduler;
 }
 
 export interface GrpcServer {
@@ -61,7 +62,7 @@ class Http2Server implements GrpcServer, ConnectionHost {
   readonly #logRate = new TokenBucket(LOG_BURST, LOGS_PER_SECOND, performance.now());
   readonly #connections = new Set<Http2ServerConnection>();
   readonly flushes = new FlushQueue();
-  readonly input: InputPacer;
+  readonly input: InputScheduler;
   /** A shared buffer for Huffman decoding. Its contents are not retained. */
   readonly #scratch: Buffer;
   #sweeper: NodeJS.Timeout | null = null;
@@ -74,7 +75,7 @@ class Http2Server implements GrpcServer, ConnectionHost {
     this.#services = options.services;
     this.#shutdownMessage = options.shutdownMessage ?? 'the server is shutting down';
     this.#probe = options.probe ?? NO_PROBE;
-    this.input = new InputPacer(this.#probe);
+    this.input = options.input ?? createInputScheduler(this.#probe);
   }
 
   setMessageBytesMax(messageBytesMax: number): void {

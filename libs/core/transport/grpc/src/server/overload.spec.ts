@@ -1,7 +1,7 @@
-/** What a connection does for `InputPacer`. */
-import { type CallHandler, Status } from '@conclave/base';
+/** What a connection does for the overload control. */
+import type { CallHandler } from '@conclave/base';
+import { RENEWAL_METHOD } from '@conclave/overload';
 import { ErrorCode, Frame, Setting } from '../http2/frames.js';
-import { HTTP_SERVICE } from '../messages/metadata.js';
 import { HELLO, Wire, call, frame, requestTo, setting, uint32 } from '../testing/wire.js';
 
 const ends = (wire: Wire): string[] =>
@@ -13,115 +13,81 @@ test('late input starts no call that it cancels, and all others, wherever it is 
   const first = call(1, reset(5).toString('latin1').repeat(3));
   const input = Buffer.concat([first, call(3, 'b'), call(5, 'c'), reset(3)]);
   const started = Array.from({ length: first.length }, (_, at) => {
-    const wire = Object.assign(new Wire().feed(HELLO), { isLate: true });
-    wire.feed(input.subarray(0, at)).feed(input.subarray(at));
-    expect(ends(wire)).toEqual(['END 1 0', 'END 5 0']);
+    const wire = new Wire().feed(HELLO);
+    wire.connection.process(input.subarray(0, at), true);
+    wire.connection.process(input.subarray(at), true);
+    expect(ends(wire.flush())).toEqual(['END 1 0', 'END 5 0']);
     return wire.calls.length;
   });
   // A read that starts inside one of the two frame headers is not searched.
   expect(started.filter((calls) => calls !== 2)).toHaveLength(2 * 8);
 });
 
-test('a suspension lowers the announced stream limit, but refuses no call that was already sent', () => {
-  const wire = new Wire({ concurrentStreamsMax: 77 }).feed(HELLO);
-  wire.transcript();
-  const announced = (count: number): Buffer[] => {
-    wire.connection.allowStreams(count);
-    return wire
-      .flush()
-      .frames()
-      .map(({ payload }) => payload);
-  };
-  expect(announced(0)).toEqual([setting(Setting.MAX_CONCURRENT_STREAMS, 1)]);
-  expect(ends(wire.feed(call(1, 'a'), call(3, 'b')))).toEqual(['END 1 0', 'END 3 0']);
-  expect([announced(20), announced(30)]).toEqual([
-    [setting(Setting.MAX_CONCURRENT_STREAMS, 20)],
-    [],
+/** Returns the stream limits that the server has announced since the last call. */
+const limits = (wire: Wire): Buffer[] =>
+  wire
+    .flush()
+    .frames()
+    .filter(({ type }) => type === Frame.SETTINGS)
+    .map(({ payload }) => payload);
+const limit = (streams: number): Buffer => setting(Setting.MAX_CONCURRENT_STREAMS, streams);
+
+/** Returns a connection whose stream 1 is open for renewals. */
+function renewing(unary?: CallHandler['unary']): Wire {
+  const wire = new Wire({ concurrentStreamsMax: 77 }, undefined, unary).feed(HELLO);
+  wire.services.push(RENEWAL_METHOD.split('/')[1] ?? '');
+  const fields = requestTo('Hang').map(([name, value]): [string, string] => [
+    name,
+    name === ':path' ? RENEWAL_METHOD : value,
   ]);
-  expect(announced(Infinity)).toEqual([setting(Setting.MAX_CONCURRENT_STREAMS, 77)]);
+  wire.feed(call(1, 'renew', fields)).transcript();
+  return wire;
+}
+
+test('a suspension lowers the announced stream limit, but refuses no call that was already sent', () => {
+  const wire = renewing();
+  wire.connection.setSuspended(true);
+  expect(limits(wire)).toEqual([limit(1)]);
+  expect(ends(wire.feed(call(3, 'a'), call(5, 'b')))).toEqual(['END 3 0', 'END 5 0']);
+  wire.connection.setSuspended(false);
+  expect(limits(wire)).toEqual([limit(77)]);
 });
 
-test('only the message of an overload throttles, and each call has its own timeout and metadata', () => {
-  const unary: CallHandler['unary'] = ({ metadata }) => ({
-    flush() {},
-    handle(responder, callId) {
-      const ended = { callId, requestBytes: 0, isFinished: true, cancel() {} };
-      responder.onError(ended, Status.RESOURCE_EXHAUSTED, metadata.get('error') ?? '');
-      return ended;
-    },
-  });
-  const wire = new Wire({ overloadMessage: 'busy' }, undefined, unary).feed(HELLO);
-  const calls = [
-    ['busy', '1S'],
-    ['busy', '2S'],
-    ['busy', 'soon'],
-    ['quota', '3S'],
-  ] as const;
-  for (const [i, [error, timeout]] of calls.entries())
-    wire.feed(
-      call(
-        2 * i + 1,
-        'a',
-        requestTo('Unary', [
-          ['error', error],
-          ['grpc-timeout', timeout],
-        ]),
-      ),
-    );
-  expect(wire.throttles).toEqual([1_000, 2_000]);
-  expect(ends(wire)).toEqual(['END 1 8', 'END 3 8', 'END 5 13', 'END 7 8']);
-});
-
-test('a client with a lease is suspended only while it has a stream for renewals', () => {
-  const renewal = { service: 'test.Echo', path: '/test.Echo/Hang' };
-  const wire = new Wire({ concurrentStreamsMax: 77, renewal }).feed(HELLO);
-  wire.transcript();
-  const limitsAfter = (input: Buffer): number[] => {
-    wire.feed(input).connection.allowStreams(0);
-    const settings = wire
-      .flush()
-      .frames()
-      .filter(({ type }) => type === Frame.SETTINGS);
-    return settings.map(({ payload }) => payload.readUInt32BE(2));
-  };
-  expect(limitsAfter(call(1, 'grant'))).toEqual([]);
-  expect(limitsAfter(call(3, 'renew', requestTo('Hang')))).toEqual([1]);
-  expect(limitsAfter(reset(3))).toEqual([77]);
+test('a connection is suspended only while it has a stream for renewals', () => {
+  expect(new Wire().feed(HELLO, call(1, 'a', requestTo('Hang'))).connection.isSuspendable).toBe(
+    false,
+  );
+  const wire = renewing();
+  expect(wire.connection.isSuspendable).toBe(true);
+  wire.connection.setSuspended(true);
+  expect(limits(wire.feed(reset(1)))).toEqual([limit(1), limit(77)]);
+  expect(wire.connection.isSuspendable).toBe(false);
 });
 
 test('a write of high priority ends the suspension of its connection, and prevents further ones', () => {
-  const unary: CallHandler['unary'] = () => ({
-    flush() {},
-    handle(responder, callId) {
-      responder.onHighPriority?.();
-      return { callId, requestBytes: 0, isFinished: false, cancel() {} };
-    },
-  });
-  const wire = new Wire({ concurrentStreamsMax: 77 }, undefined, unary).feed(HELLO);
-  wire.transcript();
-  wire.connection.allowStreams(0);
-  wire.feed(call(1, 'a')).connection.allowStreams(0);
-  const settings = wire
-    .flush()
-    .frames()
-    .filter(({ type }) => type === Frame.SETTINGS);
-  expect(settings.map(({ payload }) => payload.readUInt32BE(2))).toEqual([1, 77]);
+  const wire = renewing(({ method }) =>
+    method === RENEWAL_METHOD
+      ? null
+      : {
+          flush() {},
+          handle(responder, callId) {
+            responder.onHighPriority?.();
+            return { callId, requestBytes: 0, isFinished: false, cancel() {} };
+          },
+        },
+  );
+  wire.connection.setSuspended(true);
+  expect(limits(wire.feed(call(3, 'a')))).toEqual([limit(1), limit(77)]);
+  expect(wire.connection.isSuspendable).toBe(false);
 });
 
-test('a client of the HTTP APIs is not suspended', () => {
+test('one turn processes a bounded number of frames, and the next continues', () => {
   const wire = new Wire().feed(HELLO);
-  wire.services.push(HTTP_SERVICE);
-  wire
-    .feed(
-      call(
-        1,
-        'a',
-        requestTo('Hang').filter(([name]) => name !== 'content-type'),
-      ),
-    )
-    .frames();
-  wire.connection.allowStreams(0);
-  expect(wire.flush().frames()).toEqual([]);
+  const input = Buffer.concat(Array.from({ length: 300 }, (_, i) => call(2 * i + 1, 'a')));
+  const bytes = wire.connection.process(input, false);
+  expect(wire.calls).toHaveLength(256);
+  expect(wire.connection.process(input.subarray(bytes), false)).toBe(input.length - bytes);
+  expect(wire.calls).toHaveLength(300);
 });
 
 test.each([
@@ -131,9 +97,11 @@ test.each([
   [2_000, 'suspended', true],
 ])('%i cancellations close a connection that is %s: %s', (count, state, isClosed) => {
   const wire = new Wire({ resetBurst: 5, resetsPerSecond: 1 }).feed(HELLO);
-  wire.isLate = state === 'late';
-  if (state === 'suspended') wire.connection.allowStreams(0);
+  if (state === 'suspended') wire.connection.setSuspended(true);
   for (let id = 1; id < 2 * count; id += 2)
-    wire.feed(Buffer.concat([call(id, 'a', requestTo('Hang')), reset(id)]));
-  expect(wire.transcript().join().includes('too_many_resets')).toBe(isClosed);
+    wire.connection.process(
+      Buffer.concat([call(id, 'a', requestTo('Hang')), reset(id)]),
+      state === 'late',
+    );
+  expect(wire.flush().transcript().join().includes('too_many_resets')).toBe(isClosed);
 });

@@ -1,120 +1,83 @@
-/** The state of `InputPacer` for one socket. */
+/** Passes the input of a socket to its connection in the turns that the overload control grants. */
 import type { Readable } from 'node:stream';
-import type { HeapItem } from '@conclave/base';
-import type { Suspendable } from './suspensions.js';
+import { type InputScheduler, PacedConnection, type PacedTransport } from '@conclave/overload';
 
-/** A read that leaves input in the socket is a multiple of this, the size of a full TLS record. */
-export const FULL_READ_BYTES = 16 * 1024;
-/** The interval of a throttled connection is long enough for this many calls, within these limits. */
-const BATCH_CALLS = 32;
-const INTERVAL_MS_MIN = 50;
-const INTERVAL_MS_MAX = 500;
-const INTERVAL_TIMEOUT_SHARE = 1 / 4;
-/** One read can open a thousand watches, so it is processed in slices of this duration. */
-const SLICE_MS = 20;
-const SLICE_CALLS_MIN = 64;
-const RECENT_MS = 3_000;
-const NEVER = Number.NEGATIVE_INFINITY;
+/** A read that leaves input in the kernel is a multiple of this, the size of a full TLS record. */
+const FULL_READ_BYTES = 16 * 1024;
 
-interface NativeStream {
-  readonly bytesRead?: number;
+export interface InputReceiver extends Pick<PacedTransport, 'isSuspendable' | 'setSuspended'> {
+  readonly peer: { readonly address: string };
+  readonly callsOpened: number;
+  /** Processes the start of `chunk`, and returns its length. If `isLate`, the rest may cancel its calls. */
+  process(chunk: Buffer, isLate: boolean): number;
+}
+
+/** `pause()` saves no system calls, because Node.js keeps reading until its buffer is full. */
+interface NativeStream extends Readable {
   readonly _handle?: { readonly reading?: boolean; readStop(): void; readStart(): void } | null;
 }
 
-export interface PacedConnection extends Suspendable {
-  /**
-   * Processes the first `bytes`, and returns the number of calls that it has started. If `isLate`, the rest
-   * of the chunk may cancel them.
-   */
-  process(chunk: Buffer, isLate: boolean, bytes: number): number;
-}
+export class PacedSocket implements PacedTransport {
+  readonly address: string;
+  unread: PacedTransport['unread'] = 'none';
+  readonly #socket: NativeStream;
+  readonly #receiver: InputReceiver;
+  readonly #paced: PacedConnection;
+  /** The input of the next turn. The socket is paused while this waits. */
+  #chunk: Buffer | null = null;
+  #isFullRead = false;
 
-export class PacedSocket implements HeapItem {
-  readonly id = 0n;
-  /** The tag of start-time fair queueing, which grows with the time that the input has taken. */
-  dueMs = NEVER;
-  slot = -1;
-  /** An estimate of when the kernel received the oldest input that is not processed. */
-  unreadSinceMs = NEVER;
-  /** The last iteration that has processed input, and the calls that it has started from full reads. */
-  iteration = -1;
-  iterationCalls = 0;
-  calledMs = NEVER;
-  /** Since the start of the last interval. */
-  calls = 0;
-  pausedMs = NEVER;
-  /** The calls of about the last `RECENT_MS` before `calledMs`. */
-  recentCalls = 0;
-  sliceBytes = Number.POSITIVE_INFINITY;
-  readonly connection: PacedConnection;
-  readonly socket: Readable & NativeStream;
-  /** Since when the kernel may have more input than the last read has returned. */
-  #remainderMs = Number.POSITIVE_INFINITY;
-  /** After the last full read. */
-  #bytesRead = 0;
-  #intervalStartMs = NEVER;
-  #interval: NodeJS.Timeout | null = null;
-  #isStopped = false;
-
-  constructor(socket: Readable, connection: PacedConnection) {
-    this.connection = connection;
-    this.socket = socket;
+  static attach(socket: Readable, receiver: InputReceiver, input: InputScheduler): PacedConnection {
+    const paced = new PacedSocket(socket, receiver, input);
+    socket.on('data', (chunk: Buffer) => paced.#received(chunk));
+    socket.on('close', () => input.closed(paced));
+    return paced.#paced;
   }
 
-  /** The rest of a backlog arrives in the iteration that has processed its start. */
-  received(bytes: number, iteration: number, nowMs: number): void {
-    this.unreadSinceMs = iteration === this.iteration ? Math.min(nowMs, this.#remainderMs) : nowMs;
-    this.#remainderMs =
-      bytes % FULL_READ_BYTES === 0 ? this.unreadSinceMs : Number.POSITIVE_INFINITY;
-    if (bytes % FULL_READ_BYTES === 0) this.#bytesRead = this.socket.bytesRead ?? 0;
+  private constructor(socket: Readable, receiver: InputReceiver, input: InputScheduler) {
+    this.address = receiver.peer.address;
+    this.#socket = socket;
+    this.#receiver = receiver;
+    this.#paced = new PacedConnection(input, this);
   }
 
-  /** Call this when the buffer is empty. A read during the pause may have emptied the socket. */
-  resume(): void {
-    const pausedBytes = (this.socket.bytesRead ?? 0) - this.#bytesRead;
-    if (pausedBytes % FULL_READ_BYTES !== 0) this.#remainderMs = Number.POSITIVE_INFINITY;
-    this.socket.resume();
-    this.startReading();
+  get isSuspendable(): boolean {
+    return this.#receiver.isSuspendable;
   }
 
-  resizeSlice(bytes: number, calls: number, tookMs: number): void {
-    if (calls < SLICE_CALLS_MIN && bytes < this.sliceBytes) return;
-    this.sliceBytes = Math.ceil(bytes * Math.max(SLICE_MS / tookMs, SLICE_CALLS_MIN / calls));
+  setSuspended(isSuspended: boolean): void {
+    this.#receiver.setSuspended(isSuspended);
   }
 
-  countCalls(calls: number, nowMs: number): void {
-    this.calls += calls;
-    this.recentCalls = calls + this.recentCalls / (1 + (nowMs - this.calledMs) / RECENT_MS);
-    this.calledMs = nowMs;
+  close(): void {
+    this.#socket.destroy();
   }
 
-  /** `pause()` saves no system calls, because Node.js keeps reading until its buffer is full. */
-  stopReading(): void {
-    this.#isStopped = true;
-    this.socket._handle?.readStop();
+  #received(chunk: Buffer): void {
+    const earlier = this.#chunk;
+    this.#chunk = earlier === null ? chunk : Buffer.concat([earlier, chunk]);
+    this.#isFullRead = chunk.length % FULL_READ_BYTES === 0;
+    if (earlier === null && this.#paced.received()) this.#socket.pause()._handle?.readStop();
   }
 
-  startReading(): void {
-    if (!this.#isStopped || this.#interval !== null) return;
-    this.#isStopped = false;
-    if (this.socket._handle?.reading === true) this.socket._handle.readStart();
-  }
-
-  startInterval(timeoutMs: number, nowMs: number): void {
-    // The rest of a batch must be read first, or the backlog would grow.
-    if (this.#interval !== null || this.socket.readableLength >= FULL_READ_BYTES) return;
-    const batchMs = (BATCH_CALLS * (nowMs - this.#intervalStartMs)) / (this.calls + 1);
-    const limitMs = Math.min(INTERVAL_MS_MAX, timeoutMs * INTERVAL_TIMEOUT_SHARE);
-    const intervalMs = Math.min(Math.max(INTERVAL_MS_MIN, batchMs), limitMs);
-    [this.#intervalStartMs, this.calls] = [nowMs, 0];
-    this.stopReading();
-    this.#interval = setTimeout(() => this.endInterval(), Math.ceil(intervalMs)).unref();
-  }
-
-  endInterval(): void {
-    if (this.#interval === null) return;
-    clearTimeout(this.#interval);
-    this.#interval = null;
-    this.startReading();
+  read(isLate: boolean): number {
+    const [socket, receiver] = [this.#socket, this.#receiver];
+    // A paused socket keeps reading until its buffer is full. This emits that input as one chunk.
+    if (socket.readableLength > 0 && socket.isPaused() && this.unread !== 'buffered') socket.read();
+    const chunk = this.#chunk as Buffer;
+    const { callsOpened } = receiver;
+    const bytes = receiver.process(chunk, isLate);
+    if (bytes < chunk.length) {
+      [this.#chunk, this.unread] = [chunk.subarray(bytes), 'buffered'];
+      socket.pause();
+    } else {
+      const isLikely = this.#isFullRead || socket.readableLength > 0;
+      [this.#chunk, this.unread] = [null, isLikely ? 'likely' : 'none'];
+      if (socket.isPaused()) {
+        socket.resume();
+        if (socket._handle?.reading === true) socket._handle.readStart();
+      }
+    }
+    return receiver.callsOpened - callsOpened;
   }
 }

@@ -56,9 +56,8 @@ export interface ServerCallHost {
   countMessage(): void;
   /** Records a HEADERS or DATA frame. If `isUse` is true, it earns flood allowance. */
   onFrameSent(isUse: boolean): void;
-  /** See `PacedInput`. */
-  throttle(timeoutMs: number | null): void;
   exemptFromSuspension(): void;
+  shareExceeded(): void;
   /** Queues a WINDOW_UPDATE for the stream. */
   sendWindowUpdate(id: number, bytes: number): void;
   /** Releases a stream whose response is completely written. */
@@ -108,7 +107,6 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
   #takenSeen = -1;
   #code: StatusCode = Status.OK;
   #message = '';
-  #timeoutMs: number | null = null;
 
   constructor(id: number, contentType: string, outWindow: number, host: ServerCallHost) {
     this.id = id;
@@ -156,10 +154,13 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
    */
   protected startDeadline(timeoutMs: number | null): boolean {
     if (timeoutMs === null) return true;
-    this.#timeoutMs = timeoutMs;
     if (timeoutMs < 0.001) this.end(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
     else this.host.deadlines.add(this, timeoutMs);
     return this.#state === 'open';
+  }
+
+  onShareExceeded(): void {
+    this.host.shareExceeded();
   }
 
   onHighPriority(): void {
@@ -217,7 +218,6 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
     this.work = null;
     this.#code = code;
     this.#message = message;
-    if (message === this.host.limits.overloadMessage) this.host.throttle(this.#timeoutMs);
     this.#stopDeadline();
     this.host.scheduleWrite(this);
   }

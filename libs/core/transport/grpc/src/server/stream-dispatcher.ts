@@ -3,6 +3,7 @@
  * stream states and flow control of RFC 9113.
  */
 import { ReceiveWindow, Status } from '@conclave/base';
+import { type PacedConnection, RENEWAL_METHOD } from '@conclave/overload';
 import { TokenBucket } from '@conclave/sockets';
 
 import type { ControlQueue } from '../http2/control-queue.js';
@@ -11,10 +12,9 @@ import type { FloodCounters, PingPolicy } from './floods.js';
 import { ErrorCode, Setting, WINDOW_DEFAULT, WINDOW_MAX } from '../http2/frames.js';
 import { ResponseEncoder } from '../hpack/hpack-encoder.js';
 import type { GrpcLimits } from '../limits.js';
-import { EMPTY_HEADERS, HTTP_SERVICE, PLAIN_ENCODING } from '../messages/metadata.js';
+import { EMPTY_HEADERS, PLAIN_ENCODING } from '../messages/metadata.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 import type { DecodedRequest, RequestHeaderOutcome } from './request-header-reader.js';
-import type { PacedInput } from './input-pacer.js';
 import { Http2ServerCall } from './server-call.js';
 import type { ServerStream } from './server-stream.js';
 import { StreamTable } from './stream-table.js';
@@ -29,7 +29,7 @@ export interface StreamOwner {
   readonly control: ControlQueue;
   readonly floods: FloodCounters;
   readonly pings: PingPolicy;
-  readonly input: PacedInput;
+  readonly input: Pick<PacedConnection, 'suspend'>;
   /** The final GOAWAY has been sent, so new streams are ignored. */
   readonly isLeaving: boolean;
   /** Schedules a write at the end of this event-loop iteration. */
@@ -62,6 +62,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   initialWindow = WINDOW_DEFAULT;
   receiveWindowBytes: number;
   queuedBytes = 0;
+  callsOpened = 0;
   /** The streams that the rest of the current input resets, if they are known. Their calls do not start. */
   canceled: ReadonlySet<number> | null = null;
   readonly #owner: StreamOwner;
@@ -76,18 +77,15 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   readonly #inbound: ReceiveWindow;
   /** The bytes in large frames since the connection's last WINDOW_UPDATE. */
   #uploadedBytes = 0;
-  /** The announced stream limit. */
-  #streamsMax: number;
+  #isSuspended = false;
   #delayedResets = 0;
   #isExempt = false;
-  #usesLeases = false;
   /** The last stream that was opened for renewals. */
   #renewalId = 0;
 
   constructor(owner: StreamOwner, openedMs: number) {
     const { limits } = owner;
     this.limits = limits;
-    this.#streamsMax = limits.concurrentStreamsMax;
     this.receiveWindowBytes = limits.callCreditBytes;
     this.deadlines = owner.deadlines;
     this.#owner = owner;
@@ -140,45 +138,26 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
     for (const call of this.#streams.clear()) call.discard();
   }
 
-  /**
-   * Lowers or restores the announced stream limit. The lower one is not enforced, and it is not 0, which some
-   * clients treat as an error. A client that needs a new stream for its next renewal is exempt.
-   */
-  allowStreams(count: number): void {
-    const { concurrentStreamsMax } = this.limits;
-    const wanted = count === 0 ? 1 : Math.min(concurrentStreamsMax, this.size + count);
-    const streamsMax = this.isSuspendable ? wanted : concurrentStreamsMax;
-    const isUnneeded = count > 0 && this.#streamsMax - this.size > count / 2;
-    if (streamsMax === this.#streamsMax || isUnneeded) return;
-    this.#streamsMax = streamsMax;
+  /** Announces a stream limit of 1, because some clients treat 0 as an error. It is not enforced. */
+  setSuspended(isSuspended: boolean): void {
+    if (isSuspended === this.#isSuspended) return;
+    this.#isSuspended = isSuspended;
+    const streamsMax = isSuspended ? 1 : this.limits.concurrentStreamsMax;
     this.#control.settings([[Setting.MAX_CONCURRENT_STREAMS, streamsMax]]);
     this.#owner.markDirty();
   }
 
-  countUnanswered(): number {
-    return this.#streams.calls
-      .values()
-      .filter((call) => !call.areHeadersSent || call.queuedBytes > 0).length;
+  get isSuspendable(): boolean {
+    return !this.#isExempt && this.#streams.calls.get(this.#renewalId) !== undefined;
   }
 
-  get isSuspendable(): boolean {
-    const canRenew = !this.#usesLeases || this.#streams.calls.get(this.#renewalId) !== undefined;
-    return canRenew && !this.#isExempt;
+  shareExceeded(): void {
+    this.#owner.input.suspend(this.size);
   }
 
   exemptFromSuspension(): void {
     this.#isExempt = true;
-    this.allowStreams(Number.POSITIVE_INFINITY);
-  }
-
-  #trackLeases(id: number, { result }: DecodedRequest): void {
-    const { renewal } = this.limits;
-    // Every HTTP renewal needs a new stream.
-    if (result.ok && result.service === HTTP_SERVICE) this.exemptFromSuspension();
-    if (!result.ok || result.service !== renewal?.service) return;
-    this.#usesLeases = true;
-    if (result.headers.method === renewal.path) this.#renewalId = id;
-    if (!this.isSuspendable) this.allowStreams(Number.POSITIVE_INFINITY);
+    this.setSuspended(false);
   }
 
   /** Applies a new SETTINGS_INITIAL_WINDOW_SIZE. Returns false if a window overflows. */
@@ -318,11 +297,8 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
       return;
     }
     this.#streams.takenId = id;
-    if (outcome.type === 'request') this.#trackLeases(id, outcome);
-    if (this.canceled?.has(id) === true) {
-      this.#owner.input.skipped();
-      return this.#streams.abandon(id);
-    }
+    this.callsOpened++;
+    if (this.canceled?.has(id) === true) return this.#streams.abandon(id);
     const isFull =
       this.#streams.calls.size >= limits.concurrentStreamsMax ||
       this.queuedBytes > limits.connectionQueueBytesMax ||
@@ -341,6 +317,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
     const call = new Http2ServerCall(id, headers, form, this.initialWindow, this);
     call.heldBytes = heldBytes;
     this.#streams.add(call);
+    if (headers.method === RENEWAL_METHOD) this.#renewalId = id;
     this.#floods.used();
     if (!result.ok) call.refuse(result.httpStatus, result.code, result.message);
     else if (handler !== null) call.start(handler);
@@ -371,7 +348,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
 
   #forget(call: ServerStream): void {
     this.#streams.remove(call);
-    if (call.id === this.#renewalId) this.allowStreams(Number.POSITIVE_INFINITY);
+    if (call.id === this.#renewalId) this.setSuspended(false);
     this.#owner.streamClosed();
   }
 
@@ -379,10 +356,6 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
     if (!call.isInputEnded) this.#streams.abandon(call.id);
     this.#floods.onCallCompleted();
     this.#forget(call);
-  }
-
-  throttle(timeoutMs: number | null): void {
-    this.#owner.input.rejected(timeoutMs);
   }
 
   sendWindowUpdate(id: number, bytes: number): void {
@@ -409,7 +382,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   }
 
   #countReset(): void {
-    const isDelayed = this.canceled !== null || this.#streamsMax < this.limits.concurrentStreamsMax;
+    const isDelayed = this.canceled !== null || this.#isSuspended;
     if (isDelayed && ++this.#delayedResets % DELAYED_RESETS !== 0) return;
     if (!this.#floods.allowsReset(nowMs)) this.#owner.rejectAbuse('too_many_resets');
   }

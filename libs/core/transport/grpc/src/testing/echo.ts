@@ -8,6 +8,7 @@ import {
   type ServerCallEvents,
   Status,
 } from '@conclave/base';
+import { RENEWAL_METHOD } from '@conclave/overload';
 
 import { createGrpcServer, type GrpcServer } from '../server/grpc-server.js';
 import type { GrpcLimits } from '../limits.js';
@@ -108,7 +109,8 @@ export function echoHandler(calls: SeenCall[], event: () => void): CallHandler {
     open(call) {
       const seen: SeenCall = { call, messages: [], halfClosed: false, cancelled: false, drains: 0 };
       calls.push(seen);
-      const name = call.headers.method.slice('/test.Echo/'.length);
+      const { method } = call.headers;
+      const name = method === RENEWAL_METHOD ? 'Hang' : method.slice('/test.Echo/'.length);
       const behaviour = Object.hasOwn(METHODS, name) ? METHODS[name] : undefined;
       if (behaviour === undefined) {
         call.end(Status.UNIMPLEMENTED, `unknown method ${name} for service test.Echo`);

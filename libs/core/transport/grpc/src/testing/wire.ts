@@ -4,7 +4,8 @@
  */
 import { Duplex } from 'node:stream';
 
-import { type CallHandler, peerAt } from '@conclave/base';
+import { type CallHandler, NO_PROBE, peerAt } from '@conclave/base';
+import { InputScheduler } from '@conclave/overload';
 
 import { type ConnectionHost, Http2ServerConnection } from '../server/connection.js';
 import { DeadlineWheel } from '../deadlines.js';
@@ -183,24 +184,18 @@ export class Wire implements ConnectionHost {
   readonly calls: SeenCall[] = [];
   readonly rejections: string[] = [];
   isClosed = false;
-  /** Whether the server is behind with its input. */
-  isLate = false;
-  /** The timeouts of the calls that ended with `overloadMessage`. */
-  readonly throttles: (number | null)[] = [];
   readonly #handler: CallHandler;
   readonly #out: OutBuffer;
   readonly #decoder: HpackDecoder;
   #isDirty = false;
-  readonly input: ConnectionHost['input'] = {
-    read: (socket, connection) => {
-      socket.on('data', (chunk: Buffer) => connection.process(chunk, this.isLate, chunk.length));
-      return {
-        rejected: (timeoutMs) => void this.throttles.push(timeoutMs),
-        skipped() {},
-        release() {},
-      };
-    },
-  };
+  /** Each turn is immediate, because time does not pass. */
+  readonly input = new InputScheduler({
+    probe: NO_PROBE,
+    clock: { monotonicMs: () => 0 },
+    scheduler: { yieldTo: (task) => void this.#tasks.push(task) },
+    after() {},
+  });
+  readonly #tasks: (() => void)[] = [];
   readonly flushes = { add: (): void => void (this.#isDirty = true) };
 
   /** A test that creates many connections should share `buffers` between them. */
@@ -236,6 +231,7 @@ export class Wire implements ConnectionHost {
   /** Delivers one chunk from the client and flushes the connection. */
   feed(...parts: Buffer[]): this {
     this.socket.emit('data', parts.length === 1 ? parts[0] : Buffer.concat(parts));
+    while (this.#tasks.length > 0) this.#tasks.shift()?.();
     return this.flush();
   }
 

@@ -1,7 +1,6 @@
 /**
- * The TLS handshakes of one listener. Only a few start per event-loop iteration, because each costs a
- * signature. They have a deadline and a limit on their number; at the limit, the oldest one is dropped
- * if it has stalled. Connections that wait for their start count only toward the listener's limit.
+ * The TLS handshakes of one listener. They have a deadline and a limit on their number; at the limit, the
+ * oldest one is dropped if it has stalled.
  *
  * If a client certificate is required, nothing is read from a connection until the certificate has
  * been verified. This uses `TLSSocket` directly because `tls.Server` either enforces OpenSSL's result
@@ -16,7 +15,6 @@ import { type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 import { type AddressRule } from './address-rule.js';
 import { closeWithHttpError } from '../close-with-http-error.js';
 import { addressOf, identify } from '../peer-identity.js';
-import { ConnectionQueue } from '../connection-queue.js';
 import { PresentedChains } from './peer-chain.js';
 import type { Tls, TlsContext } from './tls.js';
 import { AccessError } from '../x509/verify-chain.js';
@@ -53,11 +51,6 @@ export class Handshakes {
   /** Keyed by address, oldest first. */
   readonly #open = new Map<string, PendingHandshake>();
   readonly #chains = new PresentedChains();
-  readonly #queue = new ConnectionQueue<Socket>({
-    nowMs: () => performance.now(),
-    start: (socket) => this.#begin(socket),
-    left: (socket) => this.#logRejection(addressOf(socket), DISCONNECTED),
-  });
 
   constructor(tls: Tls, options: HandshakeOptions, ports: HandshakePorts) {
     this.#tls = tls;
@@ -67,15 +60,15 @@ export class Handshakes {
 
   /** Takes ownership of a socket whose next byte starts the ClientHello. */
   accept(socket: Socket): void {
-    // A closed socket reports its address only if that was read before.
-    addressOf(socket);
-    this.#queue.add(socket);
+    const context = this.#tls.serverContext();
+    // Without a context, a file is unusable, which has been logged.
+    if (context !== null && this.#admit(socket)) this.#handshake(socket, context);
+    else socket.destroy();
   }
 
   close(): void {
     for (const { socket } of this.#open.values()) socket.destroy();
     this.#open.clear();
-    this.#queue.close();
   }
 
   /** Returns false if too many handshakes are in progress. */
@@ -104,13 +97,6 @@ export class Handshakes {
       return true;
     }
     return false;
-  }
-
-  #begin(socket: Socket): void {
-    const context = this.#tls.serverContext();
-    // Without a context, a file is unusable, which has been logged.
-    if (context !== null && this.#admit(socket)) this.#handshake(socket, context);
-    else socket.destroy();
   }
 
   #handshake(plain: Socket, context: TlsContext): void {

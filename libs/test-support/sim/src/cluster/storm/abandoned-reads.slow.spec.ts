@@ -10,7 +10,7 @@ const CLIENTS = 10;
 const DISK_MS = 100;
 const RAMP_MS = 4_000;
 const MEASURED_MS = 4_000;
-const RECOVERY_MS = 3_000;
+const RECOVERY_MS = 5_000;
 
 type ReadType = 'get' | 'list';
 

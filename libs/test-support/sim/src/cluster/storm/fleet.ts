@@ -66,6 +66,10 @@ export class Fleet {
     return Math.max(this.#renewalGapMs, this.#cluster.time.nowMs - oldestMs);
   }
 
+  get suspensions(): number {
+    return this.#services.reduce((sum, { suspensions }) => sum + suspensions, 0);
+  }
+
   get rejected(): Attempt[] {
     return this.attempts.filter(({ outcome }) => outcome === EtcdError.TOO_MANY_REQUESTS);
   }

@@ -3,15 +3,18 @@ import {
   type CallHandler,
   type Channel,
   type ClientCall,
+  NO_PROBE,
   type ServerCall,
   type ServerCallEvents,
   Status,
   type StreamedMessage,
   assertDefined,
 } from '@conclave/base';
+import { InputScheduler } from '@conclave/overload';
 import { EtcdError, type MethodDescriptor } from '@conclave/wire';
 import type { Server } from '../accidents/server.js';
 import { type Host, ServedCluster } from '../served-cluster.js';
+import { PacedInput } from './paced-input.js';
 
 /** A few times the real costs with a quarter of a core, so that a storm needs few requests. */
 export const COST_MS = { arrival: 0.05, entry: 4, get: 2, list: 10 };
@@ -32,6 +35,7 @@ export class StormCluster extends ServedCluster {
   /** The work of the clients' server for each response. A rejection does not cost this. */
   responseMs = 0;
   readonly #server: Host;
+  readonly #input: InputScheduler;
   #clients = 0;
 
   constructor(seed: number, server: ServerType) {
@@ -41,7 +45,10 @@ export class StormCluster extends ServedCluster {
     const { leader } = this;
     const follower = this.members.find((member) => member !== leader);
     const servers = { member: leader, follower, gateway: this.gateways[0] };
-    this.#server = assertDefined(servers[server], server).host;
+    const host = (this.#server = assertDefined(servers[server], server).host);
+    const { clock, scheduler } = host;
+    const after = (ms: number, task: () => void): void => host.after(ms, task);
+    this.#input = new InputScheduler({ probe: NO_PROBE, clock, scheduler, after });
   }
 
   get leader(): Server {
@@ -69,10 +76,15 @@ export class StormCluster extends ServedCluster {
   /** Returns a client with its own address, which takes `readMs` to read a streamed response. */
   connect(readMs = 0): StormClient {
     const host = this.newHost(`10.1.0.${++this.#clients}:1`);
-    const serve = (handler: CallHandler): CallHandler => ({
-      open: (call) => this.#accept(handler, call, readMs),
-    });
-    return new StormClient(host, this.dial(host, this.#server.name, serve));
+    const serve = (handler: CallHandler): CallHandler =>
+      new PacedInput(
+        host.name,
+        this.#input,
+        (call) => this.#accept(handler, call, readMs),
+        (isSuspended) => host.after(1, () => client.setSuspended(isSuspended)),
+      );
+    const client: StormClient = new StormClient(host, this.dial(host, this.#server.name, serve));
+    return client;
   }
 
   /** Every call of a client enters the server here. */
@@ -158,11 +170,21 @@ export interface Deadline {
 
 export class StormClient {
   readonly host: Host;
+  suspensions = 0;
   readonly #channel: Channel;
+  /** The calls that wait for the end of a suspension, or null. */
+  #waiting: (() => void)[] | null = null;
 
   constructor(host: Host, channel: Channel) {
     this.host = host;
     this.#channel = channel;
+  }
+
+  setSuspended(isSuspended: boolean): void {
+    const waiting = this.#waiting ?? [];
+    this.#waiting = isSuspended ? waiting : null;
+    if (isSuspended) this.suspensions++;
+    else for (const send of waiting) send();
   }
 
   /** Makes one attempt. The outcome is `ok` or the text of an error. Returns a function that cancels it. */
@@ -172,15 +194,27 @@ export class StormClient {
     done: (outcome: string) => void,
     deadline: Deadline = { ms: TIMEOUT_MS, isSent: true },
   ): () => void {
-    const call = this.#channel.open(path, new Map(), deadline.isSent ? deadline.ms : null, {
-      message() {},
-      drained() {},
-      ended: (code, text) => done(code === Status.OK ? 'ok' : text),
-    });
-    call.send(request.encode(request.create(fields)));
-    call.halfClose();
-    this.host.after(deadline.ms, () => call.cancel());
-    return () => call.cancel();
+    let state: ClientCall | 'waiting' | 'canceled' = 'waiting';
+    // Like etcd's Go client, it states the timeout that remained before it waited.
+    const send = (): void => {
+      if (state !== 'waiting') return;
+      state = this.#channel.open(path, new Map(), deadline.isSent ? deadline.ms : null, {
+        message() {},
+        drained() {},
+        ended: (code, text) => done(code === Status.OK ? 'ok' : text),
+      });
+      state.send(request.encode(request.create(fields)));
+      state.halfClose();
+    };
+    const cancel = (): void => {
+      if (typeof state === 'object') return state.cancel();
+      if (state === 'waiting') done('context canceled');
+      state = 'canceled';
+    };
+    if (this.#waiting === null) send();
+    else this.#waiting.push(send);
+    this.host.after(deadline.ms, cancel);
+    return cancel;
   }
 
   /** Opens a stream, and returns the function that sends to it, which reopens it after a timeout. */

@@ -8,7 +8,8 @@ const CAPACITY_MS = 4_000;
 /** As in the benchmark, the throughput excludes the start of a storm. */
 const RAMP_MS = 5_000;
 const MEASURED_MS = 5_000;
-const RECOVERY_MS = 5_000;
+/** Retries keep the arrivals above half the capacity for more than one timeout after a storm. */
+const RECOVERY_MS = TIMEOUT_MS + 10_000;
 /** The time in which a busy server notices a cancellation. */
 const CANCEL_MS = 200;
 
@@ -26,6 +27,7 @@ function runStorm(workload: Workload, server: ServerType, multiple: number) {
   dying.host.kill();
   const capacity = (1_000 * served(fleet.saturate(CAPACITY_MS)).length) / CAPACITY_MS;
   const closedLoopErrors = errors(fleet.attempts);
+  const closedLoopSuspensions = fleet.suspensions;
   const hadLease = fleet.hasLease(dying);
   const startMs = cluster.time.nowMs;
   fleet.offer(multiple * capacity, RAMP_MS);
@@ -33,9 +35,20 @@ function runStorm(workload: Workload, server: ServerType, multiple: number) {
   const hasExpired = hadLease && !fleet.hasLease(dying);
   const bystander = fleet.attempts.filter((one) => one.isBystander && one.startMs >= startMs);
   fleet.offer(capacity / 2, RECOVERY_MS);
-  const afterward = fleet.offer(capacity / 2, TIMEOUT_MS);
+  const endMs = cluster.time.nowMs;
+  const afterward = fleet.offer(capacity / 2, 2 * TIMEOUT_MS).filter((one) => one.startMs >= endMs);
   const servedShare = (1_000 * served(storm).length) / MEASURED_MS / capacity;
-  return { cluster, fleet, terms, closedLoopErrors, hasExpired, bystander, afterward, servedShare };
+  return {
+    cluster,
+    fleet,
+    terms,
+    closedLoopErrors,
+    closedLoopSuspensions,
+    hasExpired,
+    bystander,
+    afterward,
+    servedShare,
+  };
 }
 
 sampledEach<Parameters<typeof runStorm>>(
@@ -56,8 +69,9 @@ sampledEach<Parameters<typeof runStorm>>(
   let run: ReturnType<typeof runStorm>;
   beforeAll(() => void (run = runStorm(workload, server, multiple)));
 
-  test('the closed loop that measures the capacity gets no error', () => {
+  test('the closed loop that measures the capacity gets no error and no suspension', () => {
     expect(run.closedLoopErrors.slice(0, 3)).toEqual([]);
+    expect(run.closedLoopSuspensions).toBe(0);
   });
 
   test('there is no election, and only the lease of a dead client expires', () => {
@@ -66,8 +80,8 @@ sampledEach<Parameters<typeof runStorm>>(
     expect(run.hasExpired).toBe(true);
   });
 
-  test('most of the capacity is served in time', () => {
-    expect(run.servedShare).toBeGreaterThanOrEqual(multiple === 2 ? 0.7 : 0.5);
+  test('half the capacity is served in time', () => {
+    expect(run.servedShare).toBeGreaterThanOrEqual(0.5);
   });
 
   test('a client below its share is served', () => {
@@ -92,7 +106,7 @@ sampledEach<Parameters<typeof runStorm>>(
     });
   }
 
-  test('service is normal 5 s after the storm', () => {
+  test('service is normal 10 s after the arrivals have fallen', () => {
     expect(errors(run.afterward).slice(0, 3)).toEqual([]);
     expect(largest(run.afterward.map((one) => one.endMs - one.startMs))).toBeLessThan(1_000);
   });

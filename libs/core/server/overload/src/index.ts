@@ -1,0 +1,14 @@
+/** All decisions of the overload control. The README describes the design. */
+export { ACCEPTS_PER_ITERATION, AcceptBacklog, BACKLOG_MAX } from './accept-backlog.js';
+export { BusiestClientGauge } from './busiest-client-gauge.js';
+export {
+  RENEWAL_METHOD,
+  type RequestType,
+  httpExemption,
+  overloadStatus,
+  requestTypeOf,
+} from './exemptions.js';
+export type { RequestRunner, ScheduledRequest, Ticket } from './flow.js';
+export { InputScheduler, type InputTask } from './input-scheduler.js';
+export { PacedConnection, type PacedTransport } from './paced-connection.js';
+export { RequestScheduler, type SchedulerPorts } from './request-scheduler.js';

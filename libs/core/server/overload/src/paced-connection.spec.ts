@@ -1,0 +1,123 @@
+import { PacedConnection, type PacedTransport } from './paced-connection.js';
+import { VirtualLoop } from './testing/virtual-loop.js';
+
+/** The server reads 10,000 calls per second. */
+const CALL_MS = 0.1;
+const CALLS_PER_TURN = 256;
+/** A lease of 10 s is renewed after a third of that. */
+const RENEWAL_MARGIN_MS = 6_600;
+
+class Client implements PacedTransport {
+  isSuspended = false;
+  suspendedMs = 0;
+  served = 0;
+  /** The longest time for which a call, and thus a renewal, was unread. */
+  worstMs = 0;
+  /** The arrival times of the unread calls. */
+  readonly #calls: number[] = [];
+  readonly #loop: VirtualLoop;
+  readonly #paced: PacedConnection;
+  #due = 0;
+
+  constructor(
+    loop: VirtualLoop,
+    readonly address: string,
+    public perSecond: number,
+    readonly isSuspendable = true,
+  ) {
+    this.#loop = loop;
+    this.#paced = new PacedConnection(loop.input, this);
+  }
+
+  get unread(): PacedTransport['unread'] {
+    return this.#calls.length > 0 ? 'buffered' : 'none';
+  }
+
+  send(elapsedMs: number): void {
+    if (this.isSuspended) return void (this.suspendedMs += elapsedMs);
+    const wasEmpty = this.#calls.length === 0;
+    for (this.#due += (this.perSecond * elapsedMs) / 1_000; this.#due >= 1; this.#due--)
+      this.#calls.push(this.#loop.nowMs);
+    if (wasEmpty && this.#calls.length > 0) this.#paced.received();
+  }
+
+  read(): number {
+    const calls = this.#calls.splice(0, CALLS_PER_TURN);
+    this.worstMs = Math.max(this.worstMs, this.#loop.nowMs - (calls[0] ?? 0));
+    this.#loop.work(calls.length * CALL_MS);
+    this.served += calls.length;
+    return calls.length;
+  }
+
+  setSuspended(isSuspended: boolean): void {
+    this.isSuspended = isSuspended;
+  }
+
+  close(): void {
+    throw new Error('the connection was closed');
+  }
+}
+
+function setUp(size: number, perSecond: number, isSuspendable = true) {
+  const loop = new VirtualLoop();
+  const fleet = Array.from(
+    { length: size },
+    (_, i) => new Client(loop, `host${i}:1`, perSecond / size, isSuspendable),
+  );
+  const bystander = new Client(loop, 'other:1', 10);
+  const run = (ms: number): void =>
+    loop.run(ms, (elapsedMs) => [...fleet, bystander].forEach((one) => one.send(elapsedMs)));
+  const total = (of: (client: Client) => number): number =>
+    fleet.reduce((sum, client) => sum + of(client), 0);
+  return { loop, fleet, bystander, run, total };
+}
+
+describe.each([1, 100])('with %i connections', (size) => {
+  test('a load near the capacity suspends none, and leaves no timer', () => {
+    const { loop, run, total } = setUp(size, 9_500);
+    run(5_000);
+    expect(total((one) => one.suspendedMs)).toBe(0);
+    loop.run(500);
+    expect(loop.hasTimers).toBe(false);
+  });
+
+  test('a storm delays neither renewals nor a bystander, and leaves no trace', () => {
+    const { loop, fleet, bystander, run, total } = setUp(size, 30_000);
+    run(20_000);
+    expect(loop.longestMs).toBeLessThan(100);
+    expect(Math.max(...fleet.map((one) => one.worstMs))).toBeLessThan(RENEWAL_MARGIN_MS);
+    expect(Math.min(...fleet.map((one) => one.served))).toBeGreaterThan(50_000 / size);
+    expect(bystander.suspendedMs).toBe(0);
+    expect(bystander.worstMs).toBeLessThan(1_000);
+    expect(loop.overloaded.get('call')).toBe(1);
+
+    for (const client of fleet) client.perSecond = 4_000 / size;
+    run(4_000);
+    const suspendedMs = total((one) => one.suspendedMs);
+    run(6_000);
+    expect(total((one) => one.suspendedMs)).toBe(suspendedMs);
+    expect(loop.overloaded.get('call')).toBe(0);
+  });
+
+  test('none is suspended if it may need a new stream for its renewals', () => {
+    const { bystander, run, total } = setUp(size, 30_000, false);
+    run(5_000);
+    expect(total((one) => one.suspendedMs)).toBe(0);
+    expect(bystander.worstMs).toBeLessThan(1_000);
+  });
+});
+
+test('a suspended connection has a turn, even if other work keeps the server busy', () => {
+  const { loop, fleet, run } = setUp(1, 30_000);
+  run(700);
+  expect(fleet[0]?.isSuspended).toBe(true);
+  loop.run(12_000, () => loop.work(5));
+  expect(fleet[0]?.isSuspended).toBe(false);
+});
+
+test('a server with idle time suspends no connection', () => {
+  const { loop, fleet, run } = setUp(1, 1_000);
+  run(1_000);
+  loop.input.suspend(fleet[0] as Client, 100);
+  expect(fleet[0]?.isSuspended).toBe(false);
+});

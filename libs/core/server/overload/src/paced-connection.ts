@@ -1,0 +1,74 @@
+/**
+ * Reads a multiplexed connection in turns, and suspends it if its input stays unread.
+ *
+ * Renewals wait in the socket behind the calls that were sent before them. A suspension limits that backlog,
+ * but the client then cannot open any stream. A connection is therefore suspended only while its renewals
+ * already have one.
+ */
+import type { InputScheduler, InputTask, Suspendable } from './input-scheduler.js';
+
+/** Input that has waited for this long is late. A garbage collection or a burst causes less. */
+const LATE_MS = 300;
+
+export interface PacedTransport extends Suspendable {
+  /** Whether it has an open stream for renewals, and has not written with high priority. */
+  readonly isSuspendable: boolean;
+  /**
+   * Processes a bounded part of the input, and returns the number of its calls. If `isLate`, their client
+   * may have canceled them in the rest.
+   */
+  read(isLate: boolean): number;
+  /** After `read`: whether input is `buffered` for the next turn, `likely` to follow, or there is `none`. */
+  readonly unread: 'buffered' | 'likely' | 'none';
+  close(): void;
+}
+
+export class PacedConnection implements InputTask {
+  readonly #input: InputScheduler;
+  readonly #transport: PacedTransport;
+  /** Since when the connection has had unread input without interruption. */
+  #unreadSinceMs = Number.POSITIVE_INFINITY;
+  /** The time of the last turn, or of the current request for one. */
+  #lastMs = 0;
+  #isRequesting = false;
+
+  constructor(input: InputScheduler, transport: PacedTransport) {
+    this.#input = input;
+    this.#transport = transport;
+  }
+
+  /** Requests a turn for new input. Returns true if it has to wait. */
+  received(): boolean {
+    const { nowMs } = this.#input;
+    // A full read may have been the last one.
+    const isContinued = nowMs - this.#lastMs < LATE_MS;
+    this.#unreadSinceMs = isContinued ? Math.min(this.#unreadSinceMs, nowMs) : nowMs;
+    [this.#lastMs, this.#isRequesting] = [nowMs, true];
+    const waits = this.#input.submit(this.#transport.address, 'read', this, nowMs);
+    this.#isRequesting = false;
+    return waits;
+  }
+
+  run(): number {
+    const transport = this.#transport;
+    if (!this.#isRequesting) this.#lastMs = this.#input.nowMs;
+    const isLate = this.#lastMs - this.#unreadSinceMs >= LATE_MS;
+    const calls = transport.read(isLate);
+    if (isLate && this.#input.isLarge(calls)) this.suspend(calls);
+    if (transport.unread === 'none') this.#unreadSinceMs = Number.POSITIVE_INFINITY;
+    else if (transport.unread === 'buffered') this.received();
+    return calls;
+  }
+
+  suspend(calls: number): void {
+    if (this.#transport.isSuspendable) this.#input.suspend(this.#transport, calls);
+  }
+
+  drop(): void {
+    this.#transport.close();
+  }
+
+  hasLeft(): boolean {
+    return false;
+  }
+}
