@@ -137,7 +137,7 @@ func (s *instance) acquireLease(setup context.Context, ttl, timeout time.Duratio
 	}()
 }
 
-// holdShortLease renews a second lease, each time on a new stream. Until isStorming is set, it uses admin,
+// holdShortLease renews a lease, each time on a new stream. Until isStorming is set, it uses admin,
 // because a server may treat a connection differently once it has carried a lease call.
 func (s *instance) holdShortLease(setup context.Context, admin *clientv3.Client, isStorming *atomic.Bool) {
 	renewed := time.Now()

@@ -155,20 +155,26 @@ func (f *fleet) repair() figures {
 		stored[string(kv.Key)] = true
 	}
 	f.isStorming.Store(false)
-	var lost atomic.Int64
+	var lost, secondLost atomic.Int64
 	visitAll(0, int64(f.Services), func(_ context.Context, n int64) {
 		if f.HasLeaselessSenders && int(n) < f.Senders {
 			return
 		}
 		s := f.services[n]
-		isLost := !stored[s.name] || !s.hasLease.Load()
+		hasShortLease := f.HasAllEndpoints && n%shortLeaseEvery == 0
+		// Half of the short leases are the only lease of their service.
+		hasKeepalive := !hasShortLease || n%(2*shortLeaseEvery) == 0
+		isLost := hasKeepalive && (!stored[s.name] || !s.hasLease.Load())
 		if isLost {
 			lost.Add(1)
 		}
-		hasShortLease := f.HasAllEndpoints && n%shortLeaseEvery == 0
 		if hasShortLease {
 			if s.stopShortLease != nil && s.stopShortLease() {
-				lost.Add(1)
+				if hasKeepalive {
+					secondLost.Add(1)
+				} else {
+					lost.Add(1)
+				}
 			}
 			// Each step needs connections that have not renewed a short lease.
 			s.stopRenewals()
@@ -176,11 +182,16 @@ func (f *fleet) repair() figures {
 			s.client = s.connect()
 			s.holdShortLease(ctx, f.admin, &f.isStorming)
 		}
-		if isLost || hasShortLease {
+		if isLost || hasShortLease && hasKeepalive {
 			s.acquireLease(ctx, seconds(f.LeaseSeconds), seconds(f.TimeoutSeconds))
 		}
 	})
-	return figures{"leasesLost": float64(lost.Load())}
+	result := figures{"leasesLost": float64(lost.Load())}
+	if f.HasAllEndpoints {
+		// A known limit: a suspended connection cannot open a second keepalive stream.
+		result["secondLeasesLost"] = float64(secondLost.Load())
+	}
+	return result
 }
 
 func (f *fleet) attempt(s *instance, timeout time.Duration) error {

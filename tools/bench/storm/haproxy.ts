@@ -19,7 +19,11 @@ export function requireHaproxy(): void {
 }
 
 /** Returns the URL of the proxy, which stops with the cluster. */
-export async function startHaproxy({ harness }: Cluster, gatewayUrl: string): Promise<string> {
+export async function startHaproxy(
+  { harness }: Cluster,
+  gatewayUrl: string,
+  reuse: string,
+): Promise<string> {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const file = path.join(harness.directory, 'haproxy.cfg');
   // Without maxconn, HAProxy accepts as many connections as its file descriptors allow.
@@ -28,6 +32,7 @@ export async function startHaproxy({ harness }: Cluster, gatewayUrl: string): Pr
   fd-hard-limit 100000
 listen gateway
   mode http
+  http-reuse ${reuse}
   timeout connect 5s
   timeout client 1h
   timeout server 1h

@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../../apps/e2e/src/testing/ports.js';
+import { bundle } from '../../../apps/e2e/src/testing/process.js';
 import {
   type Options,
   UsageError,
@@ -26,6 +27,7 @@ import { RESULT_FLAGS, figuresText, measureOrPublish } from '../page.js';
 import { resetPeakMemory, residentMib } from '../resource-usage.js';
 import { type Figures, OURS, type ResultsFile } from '../results.js';
 import { signProxyCertificate } from '../service/deployment.js';
+import { MECHANISMS, buildWithout } from './ablations.js';
 import { CpuLimit } from './cpu-limit.js';
 import { reportsOverload } from './doctor.js';
 import { requireHaproxy, startHaproxy } from './haproxy.js';
@@ -51,6 +53,9 @@ const FLAGS = {
   services: [0, 'Services in the fleet: 300, or 2,000 for gateway-restart'],
   senders: [0, 'Services that send the load, instead of the number that the source implies'],
   leaselessSenders: [false, 'The services that send the load hold no leases'],
+  without: ['', `Disable one mechanism of the overload control: ${MECHANISMS.join(', ')}`],
+  capacity: [0, 'Use this capacity instead of the measured one, so that builds get the same load'],
+  httpReuse: ['safe', "HAProxy's http-reuse, which decides whether clients share its connections"],
   runs: [1, 'Runs of each step, on the same cluster'],
   memoryMib: [0, 'The --memory-limit of each Conclave server; a higher peak fails the run'],
   cpuPercent: [25, 'The share of a core for each server'],
@@ -98,7 +103,10 @@ async function measure(options: StormOptions, file: ResultsFile): Promise<string
   if (options.senders > services)
     throw new UsageError(`--senders must be at most ${services}, got ${options.senders}`);
   if (scenarios.some(({ hasHaproxy }) => hasHaproxy)) requireHaproxy();
-  const programs = programsOf(options);
+  const { without, node } = options;
+  const programs = programsOf(
+    without ? { ...options, node: buildWithout(without, node || bundle('node')) } : options,
+  );
   const limit = new CpuLimit(MEMBERS + 1, options.cpuPercent);
   await buildGoClient();
   for (const usual of scenarios) {
@@ -177,7 +185,9 @@ async function withFleet(
         ? [await startGateway(cluster)]
         : [...new Set([leader, ...cluster.members])];
       const urls = targets.map(({ clientUrl }) => clientUrl);
-      const endpoints = scenario.hasHaproxy ? [await startHaproxy(cluster, urls[0]!)] : urls;
+      const endpoints = scenario.hasHaproxy
+        ? [await startHaproxy(cluster, urls[0]!, options.httpReuse)]
+        : urls;
       if (hasAuth) await cluster.login();
       const settings = {
         workload,
@@ -223,7 +233,7 @@ async function* steps(
   fleet: GoClient,
   limit: CpuLimit,
   { multiples, hasRestart, hasAuth }: Scenario,
-  { warmUpSeconds, capacitySeconds, stepSeconds, recoverySeconds, runs }: StormOptions,
+  { warmUpSeconds, capacitySeconds, stepSeconds, recoverySeconds, runs, ...options }: StormOptions,
 ): AsyncGenerator<[number, Figures]> {
   const pids = (): number[] => serversOf(cluster).map(({ process }) => process.pid);
   const run = async (name: string, fields = {}): Promise<Figures> => {
@@ -235,7 +245,7 @@ async function* steps(
     run('saturate', { seconds: capacitySeconds }),
   );
   log(`  closed loop: ${figuresText({ ...closedLoop, ...(await run('repair')) })}`);
-  const { capacity } = closedLoop;
+  const capacity = options.capacity || closedLoop['capacity'];
   if (!capacity) throw new Error('the closed loop served no request; raise --capacity-seconds');
   for (const multiple of multiples.flatMap((one) => Array<number>(runs).fill(one))) {
     const { leader, term } = await cluster.leadership();

@@ -1,0 +1,51 @@
+/** Copies of a build in which one mechanism of the overload control is disabled. */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { UsageError } from '../../command.js';
+import { ROOT } from '../../workspace/files.js';
+
+/** The bundler may rename the parameters of `InputScheduler.submit`. */
+const unpaced = (kinds: string) =>
+  [
+    'const isBusy = this.#connections.meter.isBusy;',
+    `if (/${kinds}/.test(arguments[1])) return arguments[2].run(), false;`,
+  ] as const;
+
+/** Each inserts code after a text that occurs once in the bundles of the member and the gateway. */
+const ABLATIONS: Readonly<Record<string, readonly [after: string, code: string]>> = {
+  window: ['return isWithinMax &&', ' !this.#budget.isSpent || false &&'],
+  reserve: ['const isModest =', ' true ? false :'],
+  'light-first': ['const isLight = !this.isHeavy &&', 'false &&'],
+  'fair-order': ['peek(isFair) {', 'isFair = false;'],
+  'newest-first': ['const isNewest =', ' false &&'],
+  'new-flows-first': ['push(ticket, isNewestFirst) {', 'isNewestFirst = false;'],
+  'read-turns': unpaced('read'),
+  'request-turns': unpaced('request'),
+  'connection-turns': unpaced('tls|http'),
+  suspension: ['suspend(connection, calls) {', 'return;'],
+  'suspension-by-share': ['shareExceeded() {', 'return;'],
+  'read-stop': ['this.#socket.pause()._handle?.readStop', '?.none?.'],
+  'skip-canceled': ['resetsIn(chunk) {', 'return new Set();'],
+  'short-backlog': ['accepted(connections) {', 'return;'],
+};
+export const MECHANISMS = Object.keys(ABLATIONS);
+
+/** Returns the `conclave-node.js` of a copy of the build that has `nodeBundle`. */
+export function buildWithout(mechanism: string, nodeBundle: string): string {
+  const ablation = ABLATIONS[mechanism];
+  if (ablation === undefined)
+    throw new UsageError(`--without must be one of ${MECHANISMS.join(', ')}, got ${mechanism}`);
+  const [after, code] = ablation;
+  // The copy needs the native modules of the workspace.
+  const folder = path.join(ROOT, 'node_modules/.cache/ablation');
+  fs.rmSync(folder, { recursive: true, force: true });
+  fs.cpSync(path.dirname(nodeBundle), folder, { recursive: true });
+  for (const program of ['node', 'gateway']) {
+    const file = path.join(folder, `conclave-${program}.program.js`);
+    const parts = fs.readFileSync(file, 'utf8').split(after);
+    if (parts.length !== 2)
+      throw new Error(`${mechanism}: the build has ${after} ${parts.length - 1} times, not once`);
+    fs.writeFileSync(file, parts.join(after + code));
+  }
+  return path.join(folder, path.basename(nodeBundle));
+}
