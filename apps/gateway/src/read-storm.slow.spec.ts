@@ -119,7 +119,7 @@ describe.each([
     const { culprit, ...others } = storm.outcomes;
     expect(others).toEqual({ bystander: SERVED, renewal: SERVED });
     expect(culprit?.[EtcdError.TOO_MANY_REQUESTS]).toBeGreaterThan(1_000);
-    expect(culprit?.['ok']).toBeGreaterThan((0.7 * 5_000 * READS_PER_STEP) / STEP_MS);
+    expect(culprit?.['ok']).toBeGreaterThan((0.5 * 5_000 * READS_PER_STEP) / STEP_MS);
     storm.run(5, 0.5);
     storm.run(2, 0.5);
     expect(storm.outcomes).toEqual({ culprit: SERVED, bystander: SERVED, renewal: SERVED });

@@ -47,6 +47,8 @@ const WINDOW_MIN = { write: 128, get: 32, list: 8, login: 16, connection: Infini
  * would be inefficient with less. A gateway's includes the link and the member.
  */
 const TARGET_MS = { member: 75, gateway: 300 } as const;
+/** Below this utilization, twice the work would still fit, so a burst needs no window. */
+const IDLE = 0.5;
 /** At about 500 bytes each, these take 32 MiB. */
 const QUEUED_REQUESTS_MAX = 65_536;
 /**
@@ -102,7 +104,10 @@ export class RequestScheduler {
     };
     this.#queue = new FairQueue(this.#options.timeoutMsMax);
     this.#ports = ports;
-    this.#window = new WorkWindow(WINDOW_MIN[options.type], TARGET_MS[this.#options.server]);
+    const { type, server } = this.#options;
+    // The log is first in, first out, so even on an idle member, a burst of writes delays all others.
+    const idle = type === 'write' && server === 'member' ? 0 : IDLE;
+    this.#window = new WorkWindow(WINDOW_MIN[type], TARGET_MS[server], idle);
     this.report = new QueueReport(ports.probe, options.type);
     this.meter = new LoadMeter(ports.clock);
   }

@@ -37,10 +37,13 @@ export class WorkWindow {
   #fastestMs = Number.POSITIVE_INFINITY;
   readonly #sizeMin: number;
   readonly #targetMs: number;
+  readonly #idleUtilization: number;
   #newest: Cohort = { startMs: 0, cost: 0 };
   readonly #older = new Fifo<Cohort>();
 
-  constructor(sizeMin: number, targetMs: number) {
+  /** Below `idleUtilization`, there is no limit. */
+  constructor(sizeMin: number, targetMs: number, idleUtilization: number) {
+    this.#idleUtilization = idleUtilization;
     this.#targetMs = targetMs;
     this.#floor = this.#sizeMin = sizeMin;
   }
@@ -84,7 +87,8 @@ export class WorkWindow {
     // A decrease waits for responses, and until the previous one has taken effect.
     const factor = change < 1 && (isSilent || this.inProgress > this.#size / change) ? 1 : change;
     const used = Math.max(this.#floor, Math.min(this.#peak, this.#size));
-    this.#size = Math.max(this.#floor, used * factor);
+    const isIdle = utilization < this.#idleUtilization;
+    this.#size = isIdle ? Infinity : Math.max(this.#floor, used * factor);
     if (this.#newest.cost > 0) this.#older.push(this.#newest);
     this.#newest = { startMs: nowMs, cost: 0 };
     while (nowMs - (this.#older.peek()?.startMs ?? nowMs) > HOLD_MS) {
