@@ -147,7 +147,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A server is overloaded.'
-          description: '{{ $labels.instance }} rejects {{ $labels.type }} requests that it cannot serve in time. Its log names the busiest client.'
+          description: '{{ $labels.instance }} cannot serve all {{ $labels.type }} requests in time. Its log names the busiest client.'
       - alert: conclaveGatewayWithoutLink
         expr: conclave_router_links{job="conclave-gateway"} == 0
         for: 1m

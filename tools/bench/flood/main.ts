@@ -6,14 +6,17 @@ import { KeySpace, runRound } from '../key-load.js';
 import { holdsWithin } from '../load.js';
 import { cell, digits, figuresText, head, hundredths, row, whole } from '../page.js';
 import { BASELINE, type Figures, OURS, type Point, figureOf, ratioOf } from '../results.js';
+import { MECHANISMS, buildWithout } from '../storm/ablations.js';
 
-const PATHS = ['members', 'gateway'];
+const PATHS = ['members', 'follower', 'gateway'];
 const FLAGS = {
   paths: ['', `Where all clients connect: ${PATHS.join(', ')}`],
   rounds: [4, 'Rounds of each build, each on a new cluster'],
+  writers: [2_000, 'Writes that the flood keeps outstanding'],
   seconds: [10, 'Duration of the measurement'],
   warmUpSeconds: [5, 'Duration of both loads before the measurement'],
   against: ['', 'Compare with this conclave-node bundle'],
+  without: ['', `Compare with this build, less one mechanism: ${MECHANISMS.join(', ')}`],
   ...SERVER_FLAGS,
 } as const;
 type FloodOptions = Options<typeof FLAGS>;
@@ -35,19 +38,20 @@ export const flood = defineCommand(
   "Measure a light client's p99 during a flood of writes",
   FLAGS,
   async (options) => {
-    const programs = programsOf({ ...options, peer: '' });
+    const against = options.without ? buildWithout(options.without, options.node) : options.against;
+    const programs = programsOf({ ...options, against, peer: '' });
     const lines = head(
       'Path',
       'Measurement',
       OURS,
-      ...(options.against ? [BASELINE, 'Ratio'] : []),
+      ...(against ? [BASELINE, 'Ratio'] : []),
     );
     for (const path of selection('paths', options.paths, PATHS)) {
       const point: Point = { x: null, runs: {} };
       const setup = { members: 3, gateways: path === 'gateway' ? 1 : 0 };
       for (let round = 0; round < options.rounds; round++) {
         for (const program of round % 2 === 0 ? programs : programs.toReversed()) {
-          const figures = await Cluster.run(program, setup, (cluster) => measure(cluster, options));
+          const figures = await Cluster.run(program, setup, (cluster) => measure(cluster, path, options));
           log(`${path}, ${program.name}: ${figuresText(figures)}`);
           (point.runs[program.name] ??= []).push(figures);
         }
@@ -56,7 +60,7 @@ export const flood = defineCommand(
         const cells = programs.map(({ name }) => cell(figureOf(point, name, figure), format));
         const ratio = ratioOf(point, { system: OURS, figure }, { system: BASELINE, figure });
         lines.push(
-          row(path, title, ...cells, ...(options.against ? [cell(ratio, hundredths)] : [])),
+          row(path, title, ...cells, ...(against ? [cell(ratio, hundredths)] : [])),
         );
       }
     }
@@ -64,15 +68,18 @@ export const flood = defineCommand(
   },
 );
 
-/** Without a gateway, the flood goes to the leader, and the light client to all members in turn. */
+/** Without a gateway, the flood goes to the leader or a follower, and the light client to all members in turn. */
 async function measure(
   cluster: Cluster,
-  { seconds, warmUpSeconds }: FloodOptions,
+  path: string,
+  { seconds, warmUpSeconds, writers: outstanding }: FloodOptions,
 ): Promise<Figures> {
   const [gateway] = cluster.harness.gateways;
-  const { clientUrl } = gateway ?? (await cluster.leadership()).leader;
+  const { leader } = await cluster.leadership();
+  const follower = cluster.members.find((member) => path === 'follower' && member !== leader);
+  const { clientUrl } = gateway ?? follower ?? leader;
   const floodSeconds = warmUpSeconds + seconds + TAIL_SECONDS;
-  const args = [...tool('bench/flood/writers.ts'), clientUrl, String(floodSeconds)];
+  const args = [...tool('bench/flood/writers.ts'), clientUrl, `${floodSeconds}`, `${outstanding}`];
   const writers = new TestProcess(process.execPath, args);
   cluster.harness.started.push(writers);
   await holdsWithin(

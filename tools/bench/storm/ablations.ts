@@ -1,6 +1,7 @@
 /** Copies of a build in which one mechanism of the overload control is disabled. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { bundle } from '../../../apps/e2e/src/testing/process.js';
 import { UsageError } from '../../command.js';
 import { ROOT } from '../../workspace/files.js';
 
@@ -19,9 +20,9 @@ const ABLATIONS: Readonly<Record<string, readonly [after: string, code: string]>
   'fair-order': ['peek(isFair) {', 'isFair = false;'],
   'newest-first': ['const isNewest =', ' false &&'],
   'new-flows-first': ['push(ticket, isNewestFirst) {', 'isNewestFirst = false;'],
-  'read-turns': unpaced('read'),
-  'request-turns': unpaced('request'),
-  'connection-turns': unpaced('tls|http'),
+  'read-queue': unpaced('read'),
+  'request-queue': unpaced('request'),
+  'connection-queue': unpaced('tls|http'),
   suspension: ['suspend(connection, calls) {', 'return;'],
   'suspension-by-share': ['shareExceeded() {', 'return;'],
   'read-stop': ['this.#socket.pause()._handle?.readStop', '?.none?.'],
@@ -30,22 +31,28 @@ const ABLATIONS: Readonly<Record<string, readonly [after: string, code: string]>
 };
 export const MECHANISMS = Object.keys(ABLATIONS);
 
-/** Returns the `conclave-node.js` of a copy of the build that has `nodeBundle`. */
-export function buildWithout(mechanism: string, nodeBundle: string): string {
+/** Returns the text of a member's or a gateway's bundle, with one mechanism disabled. */
+export function disable(mechanism: string, source: string): string {
   const ablation = ABLATIONS[mechanism];
   if (ablation === undefined)
     throw new UsageError(`--without must be one of ${MECHANISMS.join(', ')}, got ${mechanism}`);
   const [after, code] = ablation;
+  const parts = source.split(after);
+  if (parts.length !== 2)
+    throw new Error(`${mechanism}: the build has ${after} ${parts.length - 1} times, not once`);
+  return parts.join(after + code);
+}
+
+/** Returns the `conclave-node.js` of a copy of the build that has `node`, or else of this build. */
+export function buildWithout(mechanism: string, node: string): string {
+  const nodeBundle = node || bundle('node');
   // The copy needs the native modules of the workspace.
   const folder = path.join(ROOT, 'node_modules/.cache/ablation');
   fs.rmSync(folder, { recursive: true, force: true });
   fs.cpSync(path.dirname(nodeBundle), folder, { recursive: true });
   for (const program of ['node', 'gateway']) {
     const file = path.join(folder, `conclave-${program}.program.js`);
-    const parts = fs.readFileSync(file, 'utf8').split(after);
-    if (parts.length !== 2)
-      throw new Error(`${mechanism}: the build has ${after} ${parts.length - 1} times, not once`);
-    fs.writeFileSync(file, parts.join(after + code));
+    fs.writeFileSync(file, disable(mechanism, fs.readFileSync(file, 'utf8')));
   }
   return path.join(folder, path.basename(nodeBundle));
 }

@@ -3,7 +3,6 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../../apps/e2e/src/testing/ports.js';
-import { bundle } from '../../../apps/e2e/src/testing/process.js';
 import {
   type Options,
   UsageError,
@@ -56,6 +55,7 @@ const FLAGS = {
   without: ['', `Disable one mechanism of the overload control: ${MECHANISMS.join(', ')}`],
   capacity: [0, 'Use this capacity instead of the measured one, so that builds get the same load'],
   httpReuse: ['safe', "HAProxy's http-reuse, which decides whether clients share its connections"],
+  metricsPort: [false, 'Send health checks to the metrics port, as the deployments do'],
   runs: [1, 'Runs of each step, on the same cluster'],
   memoryMib: [0, 'The --memory-limit of each Conclave server; a higher peak fails the run'],
   cpuPercent: [25, 'The share of a core for each server'],
@@ -105,7 +105,7 @@ async function measure(options: StormOptions, file: ResultsFile): Promise<string
   if (scenarios.some(({ hasHaproxy }) => hasHaproxy)) requireHaproxy();
   const { without, node } = options;
   const programs = programsOf(
-    without ? { ...options, node: buildWithout(without, node || bundle('node')) } : options,
+    without ? { ...options, node: buildWithout(without, node) } : options,
   );
   const limit = new CpuLimit(MEMBERS + 1, options.cpuPercent);
   await buildGoClient();
@@ -167,7 +167,7 @@ async function withFleet(
   const ports = await freePorts(MEMBERS + 1);
   const metricsUrls: Record<string, string> = {};
   const flagsOf = ({ name }: { name: string }): string[] => {
-    if (!tls) return memoryFlags;
+    if (!tls && !options.metricsPort) return memoryFlags;
     metricsUrls[name] ??= `http://127.0.0.1:${ports.pop()}`;
     return [...memoryFlags, `--listen-metrics-urls=${metricsUrls[name]}`];
   };

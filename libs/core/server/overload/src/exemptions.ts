@@ -36,7 +36,7 @@ const RENEWALS_AND_MONITORING =
 const EVENT_STREAMS = /^GET \/api\/events/;
 const ORIGIN = /^https?:\/\/[^/]*/i;
 
-/** An HTTP `request` that is exempt starts at once. If only its `calls` are, it waits for its turn. */
+/** An HTTP `request` that is exempt starts at once. If only its `calls` are, it waits in the queue for input. */
 export function httpExemption(method = '', url = ''): 'request' | 'calls' | 'none' {
   const line = `${method} ${url.replace(ORIGIN, '')}`;
   if (RENEWALS_AND_MONITORING.test(line)) return 'request';

@@ -132,7 +132,7 @@ export class Flow extends Position {
   }
 
   get isHeavy(): boolean {
-    if (this.load > LIGHT_LOAD_MAX) return true;
+    if (this.load > (this.priority === 'low' ? 0 : LIGHT_LOAD_MAX)) return true;
     return this.load > LIGHT_LOAD + this.#credit && this.priority !== 'high';
   }
 

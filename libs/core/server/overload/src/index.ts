@@ -10,5 +10,5 @@ export {
 } from './exemptions.js';
 export type { RequestRunner, ScheduledRequest, Ticket } from './flow.js';
 export { InputScheduler, type InputTask } from './input-scheduler.js';
-export { PacedConnection, type PacedTransport } from './paced-connection.js';
+export { FRAMES_PER_READ, PacedConnection, type PacedTransport } from './paced-connection.js';
 export { RequestScheduler, type SchedulerPorts } from './request-scheduler.js';

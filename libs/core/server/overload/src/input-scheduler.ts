@@ -19,6 +19,8 @@ import { RequestScheduler, type SchedulerPorts } from './request-scheduler.js';
 const WAIT_MS = 300;
 /** On a busy server, each suspended connection resumes within this time, so that none is excluded. */
 const ROUND_MS = 10_000;
+/** If fewer are suspended, the load has another cause, so one resumes each second. */
+const ROUND_CONNECTIONS_MIN = 10;
 /** A read with fewer calls saves too little to suspend its connection. */
 const CALLS_MIN = 3;
 /** The mean number of calls follows about this many reads, which is less than one iteration has. */
@@ -58,7 +60,7 @@ export class InputScheduler {
   /** New connections and HTTP/1.1 requests, each of which may need a connection. */
   readonly #connections: RequestScheduler;
   readonly #reads: RequestScheduler;
-  /** Oldest first, each with the calls of its last turn. */
+  /** Oldest first, each with the calls of its last read. */
   readonly #suspended = new Map<Suspendable, number>();
   readonly #report: OverloadReport;
   /** The connections that resume in this period, and those of them that use idle time. */
@@ -93,7 +95,7 @@ export class InputScheduler {
       timeoutMsMax: WAIT_MS,
     } as const;
     this.#connections = new RequestScheduler(options, ports);
-    // The cost of a read is unknown in advance, so waiting reads are always in fair order.
+    // The cost of a read is unknown in advance, so any backlog of reads is served in fair order.
     this.#reads = new RequestScheduler(
       { ...options, timeoutMsMax: 0 },
       { ...ports, probe: NO_PROBE },
@@ -171,22 +173,23 @@ export class InputScheduler {
       this.#report.isOverloaded;
     if (this.#isPollScheduled || !isNeeded) return;
     this.#isPollScheduled = true;
+    const scheduledMs = this.nowMs;
     this.#ports.after(PERIOD_MS + 1, () => {
       this.#isPollScheduled = false;
-      this.#poll();
+      this.#poll(this.nowMs - scheduledMs);
       this.#schedulePoll();
     });
   }
 
-  #poll(): void {
+  #poll(elapsedMs: number): void {
     const { nowMs } = this;
     this.#reads.poll();
     this.#connections.poll();
     const loads = new Map<string, number>();
     const { size } = this.#suspended;
-    this.#peak = size === 0 ? 0 : Math.max(this.#peak, size);
+    this.#peak = size === 0 ? 0 : Math.max(this.#peak, size, ROUND_CONNECTIONS_MIN);
     this.#spare = this.#reads.meter.isBusy ? 0 : Math.min(size, 2 * this.#spare + 1);
-    this.#resuming = (this.#resuming % 1) + this.#spare + (this.#peak * PERIOD_MS) / ROUND_MS;
+    this.#resuming = (this.#resuming % 1) + this.#spare + (this.#peak * elapsedMs) / ROUND_MS;
     let left = this.#resuming;
     for (const [connection, calls] of this.#suspended) {
       const host = hostOf(connection.address);

@@ -3,7 +3,7 @@ import { VirtualLoop } from './testing/virtual-loop.js';
 
 /** The server reads 10,000 calls per second. */
 const CALL_MS = 0.1;
-const CALLS_PER_TURN = 256;
+const CALLS_PER_READ = 256;
 /** A lease of 10 s is renewed after a third of that. */
 const RENEWAL_MARGIN_MS = 6_600;
 
@@ -42,7 +42,7 @@ class Client implements PacedTransport {
   }
 
   read(): number {
-    const calls = this.#calls.splice(0, CALLS_PER_TURN);
+    const calls = this.#calls.splice(0, CALLS_PER_READ);
     this.worstMs = Math.max(this.worstMs, this.#loop.nowMs - (calls[0] ?? 0));
     this.#loop.work(calls.length * CALL_MS);
     this.served += calls.length;
@@ -107,13 +107,24 @@ describe.each([1, 100])('with %i connections', (size) => {
   });
 });
 
-test('a suspended connection has a turn, even if other work keeps the server busy', () => {
-  const { loop, fleet, run } = setUp(1, 30_000);
-  run(700);
-  expect(fleet[0]?.isSuspended).toBe(true);
-  loop.run(12_000, () => loop.work(5));
-  expect(fleet[0]?.isSuspended).toBe(false);
-});
+test.each([
+  [1, 5, 1_200],
+  [100, 5, 10_200],
+  [100, 80, 10_200],
+])(
+  '%i suspended connections resume while other work takes %i ms of each iteration, within %i ms',
+  (size, workMs, withinMs) => {
+    const { loop, fleet, total } = setUp(size, 0);
+    const suspended = (): number => total((one) => Number(one.isSuspended));
+    loop.work(200);
+    loop.input.submit('other:1', 'read', { run() {}, drop() {}, hasLeft: () => false });
+    for (const client of fleet) loop.input.suspend(client, 100);
+    loop.run(withinMs / 2, () => loop.work(workMs));
+    expect(suspended()).toBeGreaterThan(0);
+    loop.run(withinMs / 2, () => loop.work(workMs));
+    expect(suspended()).toBe(0);
+  },
+);
 
 test('a server with idle time suspends no connection', () => {
   const { loop, fleet, run } = setUp(1, 1_000);

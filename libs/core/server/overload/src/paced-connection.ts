@@ -1,5 +1,5 @@
 /**
- * Reads a multiplexed connection in turns, and suspends it if its input stays unread.
+ * Queues the reads of a multiplexed connection, and suspends it if its input stays unread.
  *
  * Renewals wait in the socket behind the calls that were sent before them. A suspension limits that backlog,
  * but the client then cannot open any stream. A connection is therefore suspended only while its renewals
@@ -9,16 +9,18 @@ import type { InputScheduler, InputTask, Suspendable } from './input-scheduler.j
 
 /** Input that has waited for this long is late. A garbage collection or a burst causes less. */
 const LATE_MS = 300;
+/** One socket buffer can open a thousand watches. A call has two frames, and this many take about 10 ms. */
+export const FRAMES_PER_READ = 512;
 
 export interface PacedTransport extends Suspendable {
   /** Whether it has an open stream for renewals, and has not written with high priority. */
   readonly isSuspendable: boolean;
   /**
-   * Processes a bounded part of the input, and returns the number of its calls. If `isLate`, their client
-   * may have canceled them in the rest.
+   * Processes at most `FRAMES_PER_READ`, and returns the number of their calls. If `isLate`, the client may
+   * have canceled those in the rest of the input.
    */
   read(isLate: boolean): number;
-  /** After `read`: whether input is `buffered` for the next turn, `likely` to follow, or there is `none`. */
+  /** After `read`: whether input is `buffered` for the next read, `likely` to follow, or there is `none`. */
   readonly unread: 'buffered' | 'likely' | 'none';
   close(): void;
 }
@@ -28,7 +30,7 @@ export class PacedConnection implements InputTask {
   readonly #transport: PacedTransport;
   /** Since when the connection has had unread input without interruption. */
   #unreadSinceMs = Number.POSITIVE_INFINITY;
-  /** The time of the last turn, or of the current request for one. */
+  /** The time of the last read, or of the current request for one. */
   #lastMs = 0;
   #isRequesting = false;
 
@@ -37,7 +39,7 @@ export class PacedConnection implements InputTask {
     this.#transport = transport;
   }
 
-  /** Requests a turn for new input. Returns true if it has to wait. */
+  /** Requests a read of new input. Returns true if it has to wait. */
   received(): boolean {
     const { nowMs } = this.#input;
     // A full read may have been the last one.

@@ -14,7 +14,8 @@ test('one series names the busiest client, for as long as the overload is report
   const period = (nowMs: number, name: string, isRejecting: boolean): unknown[] => {
     if (isRejecting) report.rejected('delay');
     const flows = new FlowTable();
-    flows.get(`${name}:1`, 'normal').add(3);
+    flows.get(`${name}:1`, 'normal').add(2);
+    flows.get(`${name}:1`, 'low').add(1);
     flows.get('other:1', 'normal').add(1);
     report.endPeriod(nowMs, 0, flows);
     return [...shares].flat();

@@ -51,7 +51,10 @@ export class QueueReport {
     const effect = this.#effect;
     this.#effect = null;
     if (effect === null) return this.#overload.update(nowMs, null);
-    const loads = [...flows.hosts.values()].map(({ name, demand }) => [name, demand] as const);
+    // An address has one host for each priority.
+    const loads = new Map<string, number>();
+    for (const { name, demand } of flows.hosts.values())
+      loads.set(name, demand + (loads.get(name) ?? 0));
     this.#overload.update(nowMs, loads);
     if (this.#overload.warn(nowMs, effect, { rejected: this.#rejected, queued }))
       this.#rejected = 0;

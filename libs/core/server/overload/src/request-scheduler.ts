@@ -47,8 +47,6 @@ const WINDOW_MIN = { write: 128, get: 32, list: 8, login: 16, connection: Infini
  * would be inefficient with less. A gateway's includes the link and the member.
  */
 const TARGET_MS = { member: 75, gateway: 300 } as const;
-/** Below this utilization, twice the work would still fit, so a burst needs no window. */
-const IDLE = 0.5;
 /** At about 500 bytes each, these take 32 MiB. */
 const QUEUED_REQUESTS_MAX = 65_536;
 /**
@@ -91,6 +89,8 @@ export class RequestScheduler {
   /** How long the queue would take in arrival order. */
   #backlogMs = 0;
   /** That order would miss a deadline. */
+  #isBehind = false;
+  /** It would, or requests with a priority are waiting for their share. */
   #isFair = false;
   /** More callers leave than are served, so their real deadlines are shorter than the stated ones. */
   #isFutile = false;
@@ -106,8 +106,8 @@ export class RequestScheduler {
     this.#ports = ports;
     const { type, server } = this.#options;
     // The log is first in, first out, so even on an idle member, a burst of writes delays all others.
-    const idle = type === 'write' && server === 'member' ? 0 : IDLE;
-    this.#window = new WorkWindow(WINDOW_MIN[type], TARGET_MS[server], idle);
+    const hasLog = type === 'write' && server === 'member';
+    this.#window = new WorkWindow(WINDOW_MIN[type], TARGET_MS[server], hasLog);
     this.report = new QueueReport(ports.probe, options.type);
     this.meter = new LoadMeter(ports.clock);
   }
@@ -180,14 +180,15 @@ export class RequestScheduler {
     // A short stall is no sign that an overloaded server could do more.
     const isStalled = meter.isSilent && nowMs - this.#overloadedMs < STALL_MS;
     this.#window.endPeriod(nowMs, isStalled ? BUSY : meter.utilization, meter.rate);
-    const timeoutMs = this.#sweep(nowMs);
+    const { timeoutMs, hasPriorities } = this.#sweep(nowMs);
     const { length, cost } = this.#queue;
     const isBacklogged = length > 0 && meter.isBusy;
     const missed = isBacklogged ? meter.abandonedRatio : 0;
     this.#backlogMs = length > 0 ? (cost + this.#window.inProgress) / meter.capacity : 0;
     this.#isFutile = missed > 1;
-    this.#isFair = missed > MISSED_RATIO || this.#backlogMs > timeoutMs * FAIR_SHARE;
-    if (this.#isFair && isBacklogged && !meter.isSilent) this.#overloadedMs = nowMs;
+    this.#isBehind = missed > MISSED_RATIO || this.#backlogMs > timeoutMs * FAIR_SHARE;
+    this.#isFair = this.#isBehind || hasPriorities;
+    if (this.#isBehind && isBacklogged && !meter.isSilent) this.#overloadedMs = nowMs;
     if (this.#isFutile && meter.keepsAbandoning)
       this.report.failed('clients gave up while they were waiting');
     this.report.endPeriod(nowMs, length, this.#flows);
@@ -200,14 +201,14 @@ export class RequestScheduler {
     this.#queue.push(ticket, this.#isFutile);
     if (this.#mayStart(ticket)) this.#scheduleDispatch();
     const isLate = this.#queue.costBefore(flow) > this.meter.capacity * timeoutMs * LATE_SHARE;
-    if (this.#isFair && isLate && flow.queue.length > 2) runner.exceedsShare?.(request);
+    if (this.#isBehind && isLate && flow.queue.length > 2) runner.exceedsShare?.(request);
   }
 
   // Starting.
 
   #mayStart({ flow, cost, isLight }: Ticket): boolean {
     // In an overload, most light clients are above their share too.
-    const isModest = this.#isFair ? flow.load === cost : isLight;
+    const isModest = this.#isBehind ? flow.load === cost : isLight;
     const factor = isModest || flow.priority === 'high' ? RESERVE : 1;
     const isWithinMax = this.#startedCost < (isLight ? RESERVE : 1) * this.#options.startedCostMax;
     return isWithinMax && this.#window.hasRoom(factor) && !this.#budget.isSpent;
@@ -265,13 +266,15 @@ export class RequestScheduler {
   // Ending.
 
   /** Removes the requests that cannot wait any longer, and returns the shortest timeout of the others. */
-  #sweep(nowMs: number): number {
+  #sweep(nowMs: number): { timeoutMs: number; hasPriorities: boolean } {
     let timeoutMs = this.#options.timeoutMsMax;
+    let hasPriorities = false;
     for (const flow of this.#queue.flows) {
       while (this.#removeOverdue(flow, nowMs));
       timeoutMs = Math.min(timeoutMs, flow.queue.peek()?.timeoutMs ?? Infinity);
+      hasPriorities ||= flow.priority !== 'normal';
     }
-    return timeoutMs;
+    return { timeoutMs, hasPriorities };
   }
 
   /** Returns true if it has removed the oldest request of the flow. */

@@ -174,6 +174,16 @@ describe.each(['write', 'list'] as const)('no %s fails', (type) => {
     expect(failed(client)).toBe(0);
   });
 
+  test('at a steady latency of 300 ms, once other work has filled the event loop', () => {
+    server.latencyMs = 300;
+    const client = server.add({ ...GRPC, address: 'a:1', perSecond: 800, attempts: 1 });
+    server.capacity = 10;
+    server.run(3_000);
+    server.utilizationMin = 1;
+    server.run(20_000);
+    expect(failed(client)).toBe(0);
+  });
+
   test('with 1,000 clients in a closed loop, half of which share a host', () => {
     const shared = server.add({ ...GRPC, address: 'a:1', concurrency: 500 });
     const fleet = addFleet(server, 250, { ...GRPC, concurrency: 2 });
@@ -227,6 +237,20 @@ describe.each(['write', 'list'] as const)('an overload of %ss', (type) => {
     server.add({ address: 'b:1', perSecond: 150, timeoutMs: 100, patienceMs: 100 });
     server.run(8_000);
     expect(failed(bulk)).toBe(0);
+  });
+
+  test('with callers that leave does not sustain itself, although other work keeps the server busy', () => {
+    const server = new ModelServer(type);
+    Object.assign(server, { capacity: CAPACITY / 1_000, utilizationMin: 1 });
+    const fleet = addFleet(server, 100, HTTP);
+    offer(fleet, 4 * CAPACITY);
+    server.run(15_000);
+    expect(failed(...fleet)).toBeGreaterThan(served(...fleet));
+    offer(fleet, CAPACITY / 2);
+    server.run(10_000);
+    server.run(6_000);
+    expect([failed(...fleet), server.reportsOverload]).toEqual([0, false]);
+    expect(Math.max(...fleet.map((one) => one.worstMs))).toBeLessThan(100);
   });
 
   test('without retries ends although the disk is slow', () => {

@@ -11,8 +11,12 @@ import { BUSY } from './load-meter.js';
 
 /** In one period, the window shrinks by up to 30%, and on an idle server, it grows almost fourfold. */
 const GAIN = 3;
-/** A busy server cannot measure the wait, so it assumes less each period, until idle time returns. */
+/** Below this utilization, twice the work would still fit, so no request waits for the event loop. */
+const IDLE = 0.5;
+/** A busy server cannot measure the wait, so it assumes less each period, down to that of an idle one. */
 const WAIT_DECAY = 0.97;
+/** The wait of an idle server rises at most this fast, so that one stall does not count. */
+const IDLE_WAIT_GROWTH = 1.25;
 /**
  * A request counts for at most this long, because it may be lost or have a slow reader. That is
  * several times as long as a full window takes on the slowest supported machine.
@@ -32,18 +36,19 @@ export class WorkWindow {
   #peak = 0;
   #size = Number.POSITIVE_INFINITY;
   #floor: number;
-  /** The part of a request's latency that is not work, and the lowest latency in this period. */
+  /** The part of a request's latency that is not work: now, and when the server was last idle. */
   #waitMs = 0;
+  #idleWaitMs = 0;
+  /** The lowest latency in this period. */
   #fastestMs = Number.POSITIVE_INFINITY;
   readonly #sizeMin: number;
   readonly #targetMs: number;
-  readonly #idleUtilization: number;
+  readonly #limitsIdleServer: boolean;
   #newest: Cohort = { startMs: 0, cost: 0 };
   readonly #older = new Fifo<Cohort>();
 
-  /** Below `idleUtilization`, there is no limit. */
-  constructor(sizeMin: number, targetMs: number, idleUtilization: number) {
-    this.#idleUtilization = idleUtilization;
+  constructor(sizeMin: number, targetMs: number, limitsIdleServer: boolean) {
+    this.#limitsIdleServer = limitsIdleServer;
     this.#targetMs = targetMs;
     this.#floor = this.#sizeMin = sizeMin;
   }
@@ -78,17 +83,14 @@ export class WorkWindow {
   /** `rate` is the cost that has recently completed per millisecond. */
   endPeriod(nowMs: number, utilization: number, rate: number): void {
     const isSilent = this.#fastestMs === Infinity;
-    // With idle time, even the fastest request was waiting for something else.
-    if (utilization < BUSY && !isSilent) this.#waitMs = this.#fastestMs;
-    else this.#waitMs = Math.min(this.#fastestMs, WAIT_DECAY * this.#waitMs);
-    this.#fastestMs = Infinity;
+    this.#estimateWait(isSilent ? 1 : utilization);
     this.#floor = this.#sizeMin + rate * (this.#targetMs + this.#waitMs);
     const change = 1 + GAIN * (BUSY - utilization);
     // A decrease waits for responses, and until the previous one has taken effect.
     const factor = change < 1 && (isSilent || this.inProgress > this.#size / change) ? 1 : change;
     const used = Math.max(this.#floor, Math.min(this.#peak, this.#size));
-    const isIdle = utilization < this.#idleUtilization;
-    this.#size = isIdle ? Infinity : Math.max(this.#floor, used * factor);
+    const isUnlimited = utilization < IDLE && !this.#limitsIdleServer;
+    this.#size = isUnlimited ? Infinity : Math.max(this.#floor, used * factor);
     if (this.#newest.cost > 0) this.#older.push(this.#newest);
     this.#newest = { startMs: nowMs, cost: 0 };
     while (nowMs - (this.#older.peek()?.startMs ?? nowMs) > HOLD_MS) {
@@ -96,5 +98,14 @@ export class WorkWindow {
       this.remove(cohort, cohort.cost);
     }
     this.#peak = this.inProgress;
+  }
+
+  /** With idle time, even the fastest request was waiting for something else. */
+  #estimateWait(utilization: number): void {
+    if (utilization < IDLE) this.#idleWaitMs = IDLE_WAIT_GROWTH * (this.#idleWaitMs + 1);
+    this.#idleWaitMs = Math.min(this.#idleWaitMs, this.#fastestMs);
+    const assumedMs = Math.max(this.#idleWaitMs, WAIT_DECAY * this.#waitMs);
+    this.#waitMs = Math.min(this.#fastestMs, utilization < BUSY ? Infinity : assumedMs);
+    this.#fastestMs = Infinity;
   }
 }

@@ -27,6 +27,8 @@ describe('write floods', () => {
       ['a backlog of 2.5 s', 1, 'a', { concurrency: 25_000 }],
       ['64 connections', 64, 'a', { concurrency: 64 }],
       ['500 connections of another host', 500, 'b', { concurrency: 4 }],
+      ['high priority', 1, 'b', { concurrency: 4_000, priority: 'high' as const }],
+      ['low priority', 1, 'b', { concurrency: 4_000, priority: 'low' as const }],
       ['large values', 100, 'a', { concurrency: 1, bytes: 100 * KIB }],
     ])('has a bounded latency during a flood with %s', (_, connections, host, options) => {
       const { member, light, quietMs } = withLightClient();
@@ -148,6 +150,15 @@ describe('write floods', () => {
       expect(high.worstMs).toBeLessThanOrEqual(WINDOW_MS + 3 * quietMs);
       expect(completed(low)).toBeGreaterThan(0);
       expect(completed(normal)).toBeGreaterThan(10 * completed(low));
+    });
+
+    it('share by priority although no deadline is at risk', () => {
+      const member = Object.assign(new ModelServer(), { capacity: 2 });
+      const normal = member.add({ address: 'a:1', concurrency: 1_000 });
+      const low = member.add({ address: 'b:1', concurrency: 1_000, priority: 'low' });
+      member.run(2_000);
+      member.run(2_000);
+      expect(completed(normal) / completed(low) / 16).toBeCloseTo(1, 0);
     });
 
     it('continue if a leader has lost their writes in flight', () => {

@@ -161,7 +161,7 @@ export class Http1Server {
       if (this.#isShuttingDown) response.setHeader('connection', 'close');
       this.#handler(request, response);
     };
-    // The streams of HTTP/2 arrive as in-process sockets, and their connection has had its turn.
+    // The streams of HTTP/2 arrive as in-process sockets, and their connection was already queued.
     const input = httpExemption(request.method, request.url) === 'request' ? null : this.#input;
     if (input === null || !(socket instanceof Socket)) return start();
     input.submit(addressOf(socket), 'request', {

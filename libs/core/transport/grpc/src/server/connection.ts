@@ -11,7 +11,7 @@
  */
 import type { Duplex } from 'node:stream';
 import { type PeerIdentity, unreachable } from '@conclave/base';
-import type { InputScheduler, PacedConnection } from '@conclave/overload';
+import { FRAMES_PER_READ, type InputScheduler, type PacedConnection } from '@conclave/overload';
 import { type ServerConnectionEvents, RequestFrameReader } from './request-frame-reader.js';
 import { ControlQueue, DRAIN_PING, KEEPALIVE_PING } from '../http2/control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
@@ -41,9 +41,6 @@ export interface ConnectionHost {
 const DRAIN_MS = 5000;
 /** How long a client has to read the final bytes. */
 const LINGER_MS = 1000;
-
-/** One read can open a thousand watches. A call has two frames, and this many take about 10 ms. */
-const FRAMES_PER_TURN = 512;
 
 const nowMs = (): number => performance.now();
 
@@ -105,7 +102,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
   process(chunk: Buffer, isLate: boolean): number {
     this.#watchdog.onReceived();
     this.#streams.canceled = isLate ? this.#parser.resetsIn(chunk) : null;
-    const bytes = this.#parser.push(chunk, FRAMES_PER_TURN);
+    const bytes = this.#parser.push(chunk, FRAMES_PER_READ);
     this.#streams.readEnded();
     return bytes;
   }

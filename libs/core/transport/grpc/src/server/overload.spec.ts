@@ -81,7 +81,7 @@ test('a write of high priority ends the suspension of its connection, and preven
   expect(wire.connection.isSuspendable).toBe(false);
 });
 
-test('one turn processes a bounded number of frames, and the next continues', () => {
+test('one read processes a bounded number of frames, and the next continues', () => {
   const wire = new Wire().feed(HELLO);
   const input = Buffer.concat(Array.from({ length: 300 }, (_, i) => call(2 * i + 1, 'a')));
   const bytes = wire.connection.process(input, false);

@@ -7,20 +7,20 @@ import { PacedSocket } from './paced-socket.js';
 
 const iteration = (): Promise<void> => new Promise(setImmediate);
 
-test('a socket is not read while it waits for its turn, and all its input arrives in order', async () => {
+test('a socket is not read while it waits in the queue, and all its input arrives in order', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1').setNoDelay();
   const [socket] = (await once(server, 'connection')) as [Socket];
   let [nowMs, received] = [0, ''];
-  const turns: (() => void)[] = [];
+  const tasks: (() => void)[] = [];
   const input = new InputScheduler({
     probe: NO_PROBE,
     clock: { monotonicMs: () => nowMs },
-    scheduler: { yieldTo: (task) => void turns.push(task) },
+    scheduler: { yieldTo: (task) => void tasks.push(task) },
     after() {},
   });
-  // Each turn takes two bytes, and spends the budget of an iteration.
+  // Each read takes two bytes, and spends the budget of an iteration.
   const process = (chunk: Buffer): number => {
     nowMs += 20;
     received += chunk.toString('latin1', 0, 2);
@@ -37,7 +37,7 @@ test('a socket is not read while it waits for its turn, and all its input arrive
   await send('bcdef');
   await send('gh');
   const waiting = { received, bytesRead: socket.bytesRead };
-  while (received.length < 8) await iteration().then(turns.shift());
+  while (received.length < 8) await iteration().then(tasks.shift());
   client.destroy();
   server.close();
   expect(waiting).toEqual({ received: 'a', bytesRead: 6 });

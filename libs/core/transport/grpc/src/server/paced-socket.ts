@@ -1,4 +1,4 @@
-/** Passes the input of a socket to its connection in the turns that the overload control grants. */
+/** Passes the input of a socket to its connection when the overload control allows it. */
 import type { Readable } from 'node:stream';
 import { type InputScheduler, PacedConnection, type PacedTransport } from '@conclave/overload';
 
@@ -23,7 +23,7 @@ export class PacedSocket implements PacedTransport {
   readonly #socket: NativeStream;
   readonly #receiver: InputReceiver;
   readonly #paced: PacedConnection;
-  /** The input of the next turn. The socket is paused while this waits. */
+  /** The input of the next read. The socket is paused while this waits. */
   #chunk: Buffer | null = null;
   #isFullRead = false;
 

@@ -188,7 +188,7 @@ export class Wire implements ConnectionHost {
   readonly #out: OutBuffer;
   readonly #decoder: HpackDecoder;
   #isDirty = false;
-  /** Each turn is immediate, because time does not pass. */
+  /** Each read is immediate, because time does not pass. */
   readonly input = new InputScheduler({
     probe: NO_PROBE,
     clock: { monotonicMs: () => 0 },

@@ -1,4 +1,4 @@
-/** A read that is canceled while it is in progress must not keep its place in the scheduler. */
+/** A read that is canceled while it is in progress must not delay other reads. */
 import { encodeUtf8 } from '@conclave/base';
 import { sampledEach } from '@conclave/testkit/exhaustive';
 import { KvService, prefixRange } from '@conclave/wire';

@@ -1,13 +1,12 @@
-/** The server's end of a client connection, which is read in turns and can be suspended, as in HTTP/2. */
+/** The server's end of a client connection, whose reads are queued and which can be suspended, as in HTTP/2. */
 import { type CallHandler, Fifo, type ServerCall, type ServerCallEvents } from '@conclave/base';
 import {
+  FRAMES_PER_READ,
   type InputScheduler,
   PacedConnection,
   type PacedTransport,
   RENEWAL_METHOD,
 } from '@conclave/overload';
-
-const FRAMES_PER_TURN = 512;
 
 export class PacedInput implements CallHandler, PacedTransport {
   readonly address: string;
@@ -57,7 +56,7 @@ export class PacedInput implements CallHandler, PacedTransport {
 
   read(): number {
     this.#calls = 0;
-    for (let i = 0; i < FRAMES_PER_TURN && this.#frames.length > 0; i++) this.#frames.shift()?.();
+    for (let i = 0; i < FRAMES_PER_READ && this.#frames.length > 0; i++) this.#frames.shift()?.();
     return this.#calls;
   }
 
