@@ -42,6 +42,7 @@ type fleet struct {
 	Services, Senders, Concurrency        int
 	LeaseSeconds, TimeoutSeconds          float64
 	HasAllEndpoints, HasLeaselessSenders  bool
+	HidesTimeouts                         bool
 
 	services, bystanders []*instance
 	admin, writer        *clientv3.Client
@@ -197,8 +198,16 @@ func (f *fleet) repair() figures {
 func (f *fleet) attempt(s *instance, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
+	if f.HidesTimeouts {
+		ctx = hiddenDeadline{ctx}
+	}
 	return stormRequests[f.Workload](s, ctx)
 }
+
+// A hiddenDeadline ends a call in time, but gRPC does not send it to the server.
+type hiddenDeadline struct{ context.Context }
+
+func (hiddenDeadline) Deadline() (time.Time, bool) { return time.Time{}, false }
 
 // saturate measures the throughput of a closed loop.
 func (f *fleet) saturate(length float64) figures {

@@ -40,18 +40,15 @@ export const flood = defineCommand(
   async (options) => {
     const against = options.without ? buildWithout(options.without, options.node) : options.against;
     const programs = programsOf({ ...options, against, peer: '' });
-    const lines = head(
-      'Path',
-      'Measurement',
-      OURS,
-      ...(against ? [BASELINE, 'Ratio'] : []),
-    );
+    const lines = head('Path', 'Measurement', OURS, ...(against ? [BASELINE, 'Ratio'] : []));
     for (const path of selection('paths', options.paths, PATHS)) {
       const point: Point = { x: null, runs: {} };
       const setup = { members: 3, gateways: path === 'gateway' ? 1 : 0 };
       for (let round = 0; round < options.rounds; round++) {
         for (const program of round % 2 === 0 ? programs : programs.toReversed()) {
-          const figures = await Cluster.run(program, setup, (cluster) => measure(cluster, path, options));
+          const figures = await Cluster.run(program, setup, (cluster) =>
+            measure(cluster, path, options),
+          );
           log(`${path}, ${program.name}: ${figuresText(figures)}`);
           (point.runs[program.name] ??= []).push(figures);
         }
@@ -59,9 +56,7 @@ export const flood = defineCommand(
       for (const [title, figure, format] of ROWS) {
         const cells = programs.map(({ name }) => cell(figureOf(point, name, figure), format));
         const ratio = ratioOf(point, { system: OURS, figure }, { system: BASELINE, figure });
-        lines.push(
-          row(path, title, ...cells, ...(against ? [cell(ratio, hundredths)] : [])),
-        );
+        lines.push(row(path, title, ...cells, ...(against ? [cell(ratio, hundredths)] : [])));
       }
     }
     console.log(['', ...lines].join('\n'));

@@ -11,8 +11,11 @@ const CONNECTIONS = 20;
 const KEYS = new KeySpace(100_000, 1_024);
 
 async function main(url: string, seconds: number, clients: number): Promise<void> {
-  const load = await runRound({ urls: [url] }, { clients, conns: CONNECTIONS, seconds }, KEYS.mix(0), () =>
-    console.log('started'),
+  const load = await runRound(
+    { urls: [url] },
+    { clients, conns: CONNECTIONS, seconds },
+    KEYS.mix(0),
+    () => console.log('started'),
   );
   console.log(JSON.stringify({ floodPerSecond: load.perSecond, floodErrors: load.failed }));
 }

@@ -15,17 +15,15 @@ const unpaced = (kinds: string) =>
 /** Each inserts code after a text that occurs once in the bundles of the member and the gateway. */
 const ABLATIONS: Readonly<Record<string, readonly [after: string, code: string]>> = {
   window: ['return isWithinMax &&', ' !this.#budget.isSpent || false &&'],
-  reserve: ['const isModest =', ' true ? false :'],
   'light-first': ['const isLight = !this.isHeavy &&', 'false &&'],
   'fair-order': ['peek(isFair) {', 'isFair = false;'],
-  'newest-first': ['const isNewest =', ' false &&'],
-  'new-flows-first': ['push(ticket, isNewestFirst) {', 'isNewestFirst = false;'],
+  'newest-first': ['this.#isFutile = missed > 1', ' && false'],
   'read-queue': unpaced('read'),
   'request-queue': unpaced('request'),
   'connection-queue': unpaced('tls|http'),
+  'renewals-first': ['#isRenewalLate() {', 'return false;'],
   suspension: ['suspend(connection, calls) {', 'return;'],
-  'suspension-by-share': ['shareExceeded() {', 'return;'],
-  'read-stop': ['this.#socket.pause()._handle?.readStop', '?.none?.'],
+  'suspension-by-share': ['runner.exceedsShare', '?.none'],
   'skip-canceled': ['resetsIn(chunk) {', 'return new Set();'],
   'short-backlog': ['accepted(connections) {', 'return;'],
 };

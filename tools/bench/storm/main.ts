@@ -65,6 +65,7 @@ const FLAGS = {
   stepSeconds: [25, 'Duration of each step'],
   recoverySeconds: [15, 'Duration of the period at half the capacity after each step'],
   timeoutSeconds: [2, 'Deadline of an attempt'],
+  hiddenTimeouts: [false, 'gRPC clients cancel at their deadline, but do not send it'],
   leaseTtl: [10, 'TTL of the leases, in seconds'],
   label: [OURS, 'The name of the Conclave build in the results'],
   logs: ['', 'Save the last 1 MB of the output of each server in this directory'],
@@ -203,6 +204,7 @@ async function withFleet(
         concurrency: options.concurrency || (isSlow ? 12 : 100),
         leaseSeconds: options.leaseTtl,
         timeoutSeconds: options.timeoutSeconds,
+        hidesTimeouts: options.hiddenTimeouts,
       };
       fleet = await startGoClient(['--storm', JSON.stringify(settings)]);
       await work(cluster, fleet);

@@ -136,6 +136,11 @@ export class Flow extends Position {
     return this.load > LIGHT_LOAD + this.#credit && this.priority !== 'high';
   }
 
+  /** A flow that begins during a flood is never quiet, so it is light at half the mean load of the flood. */
+  endPeriod(floodLoad: number): void {
+    if (this.load <= floodLoad / 2) this.#credit = Math.max(this.#credit, floodLoad / 2);
+  }
+
   /** Returns whether the request is light. */
   add(cost: number): boolean {
     const { host } = this;
@@ -160,6 +165,7 @@ export class Flow extends Position {
 export class FlowTable {
   /** At the end of the last period. */
   heavyFlows = 0;
+  #heavyLoad = 0;
   readonly hosts = new Map<string, Host>();
   readonly #flows: Readonly<Record<Priority, Map<string, Flow>>> = {
     high: new Map(),
@@ -193,11 +199,16 @@ export class FlowTable {
 
   /** Removes idle flows. `decay` is the part of the demand that remains. */
   endPeriod(nowMs: number, decay: number): void {
-    this.heavyFlows = 0;
+    const floodLoad = Math.min(CREDIT_MAX, this.#heavyLoad / Math.max(1, this.heavyFlows));
+    this.heavyFlows = this.#heavyLoad = 0;
     this.#last = null;
     for (const flows of Object.values(this.#flows)) {
       for (const [address, flow] of flows) {
-        if (flow.isHeavy) this.heavyFlows++;
+        flow.endPeriod(floodLoad);
+        if (flow.isHeavy) {
+          this.heavyFlows++;
+          this.#heavyLoad += flow.load;
+        }
         if (flow.load > 0 || flow.queue.length > 0) continue;
         flow.idleSinceMs = Math.min(flow.idleSinceMs, nowMs);
         if (nowMs - flow.idleSinceMs < IDLE_MS) continue;

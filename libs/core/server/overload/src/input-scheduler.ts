@@ -2,35 +2,28 @@
  * Shares the event loop's time for input among new connections, HTTP/1.1 requests and the reads of HTTP/2
  * connections. Node.js would process everything that is ready before it runs anything else, which takes
  * seconds in a storm.
- *
- * It also suspends and resumes connections. The new calls of a *suspended* one wait in the client, where they
- * expire at no cost to the server.
  */
 import { NO_PROBE } from '@conclave/base';
 import { type RequestRunner, type ScheduledRequest, type Ticket, hostOf } from './flow.js';
 import { PERIOD_MS } from './load-meter.js';
-import { OverloadReport } from './overload-report.js';
 import { RequestScheduler, type SchedulerPorts } from './request-scheduler.js';
+import { Suspensions } from './suspensions.js';
 
 /**
  * Input has no deadline, so this stands for one. It is a small part of the second that a health check may
  * take.
  */
 const WAIT_MS = 300;
-/** On a busy server, each suspended connection resumes within this time, so that none is excluded. */
-const ROUND_MS = 10_000;
-/** If fewer are suspended, the load has another cause, so one resumes each second. */
-const ROUND_CONNECTIONS_MIN = 10;
-/** A read with fewer calls saves too little to suspend its connection. */
-const CALLS_MIN = 3;
-/** The mean number of calls follows about this many reads, which is less than one iteration has. */
-const MEAN_READS = 8;
 /**
  * The time that a task causes after it has returned. A handshake is followed by a signature. On a busy
  * server, a new HTTP/1.1 connection counts like one, because it is a sign that the client's other requests
  * are late.
  */
 const DEFERRED_MS = { tls: 4, http1: 0.25, http2: 0.25, request: 0.1, read: 0 } as const;
+/** With 700 ms, storms at members lost leases. With 300 ms, a gateway served fewer bystanders. */
+const LATE_RENEWAL_MS = 400;
+/** An exempt request that has taken longer than this is a stream, or has a slow client. */
+const STREAM_MS = 3_000;
 
 export interface InputTask {
   /** A read returns the number of its calls. */
@@ -38,11 +31,6 @@ export interface InputTask {
   /** Called instead of `run`, if the client has left or too many tasks are waiting. */
   drop(): void;
   hasLeft(): boolean;
-}
-
-export interface Suspendable {
-  readonly address: string;
-  setSuspended(isSuspended: boolean): void;
 }
 
 export interface InputPorts extends SchedulerPorts {
@@ -56,25 +44,17 @@ interface QueuedTask extends ScheduledRequest {
 }
 
 export class InputScheduler {
+  readonly suspensions: Suspensions;
   readonly #ports: InputPorts;
   /** New connections and HTTP/1.1 requests, each of which may need a connection. */
   readonly #connections: RequestScheduler;
   readonly #reads: RequestScheduler;
-  /** Oldest first, each with the calls of its last read. */
-  readonly #suspended = new Map<Suspendable, number>();
-  readonly #report: OverloadReport;
-  /** The connections that resume in this period, and those of them that use idle time. */
-  #resuming = 0;
-  #spare = 0;
-  /** The most that were suspended since none was. */
-  #peak = 0;
-  #meanCalls = 0;
+  /** The start times of the exempt HTTP requests in progress, oldest first. */
+  readonly #exempt = new Map<object, number>();
   #isPollScheduled = false;
   readonly #runner: RequestRunner<QueuedTask> = {
     start: (queued) => {
-      const calls = queued.task.run() ?? 0;
-      if (calls > 0) this.#meanCalls += (calls - this.#meanCalls) / MEAN_READS;
-      queued.queue.charge(queued, calls);
+      queued.queue.charge(queued, queued.task.run() ?? 0);
       queued.queue.finished(queued, 0, this.nowMs);
     },
     reject: ({ task }) => task.drop(),
@@ -84,7 +64,9 @@ export class InputScheduler {
       if (hasLeft) task.drop();
       return hasLeft;
     },
-    deferredMs: ({ deferredMs }) => deferredMs,
+    // A renewal takes about twenty iterations. While one is late, each starts only one other HTTP task.
+    deferredMs: ({ queue, deferredMs }) =>
+      queue === this.#connections && this.#isRenewalLate() ? Infinity : deferredMs,
   };
 
   constructor(ports: InputPorts) {
@@ -100,7 +82,7 @@ export class InputScheduler {
       { ...options, timeoutMsMax: 0 },
       { ...ports, probe: NO_PROBE },
     );
-    this.#report = new OverloadReport(ports.probe, 'call');
+    this.suspensions = new Suspensions(this.#reads.meter, ports.probe, () => this.#schedulePoll());
   }
 
   get nowMs(): number {
@@ -148,58 +130,36 @@ export class InputScheduler {
     return queued.ticket !== null;
   }
 
-  /** Whether a read with this many calls is a cause of a backlog. Any connection can suffer from one. */
-  isLarge(calls: number): boolean {
-    return calls >= Math.max(CALLS_MIN, this.#meanCalls / 2);
+  /** Reports the start of an exempt HTTP request. The result must be called at its end. */
+  exemptStarted(): () => void {
+    const end = (): void => void this.#exempt.delete(end);
+    this.#exempt.set(end, this.nowMs);
+    return end;
   }
 
-  /** Suspends a connection, unless the server has idle time. */
-  suspend(connection: Suspendable, calls: number): void {
-    if (!this.#reads.meter.isBusy || this.#suspended.has(connection)) return;
-    this.#suspended.set(connection, calls);
-    connection.setSuspended(true);
-    this.#schedulePoll();
-  }
-
-  closed(connection: Suspendable): void {
-    this.#suspended.delete(connection);
+  #isRenewalLate(): boolean {
+    if (!this.#connections.meter.isBusy) return false;
+    for (const [end, startMs] of this.#exempt) {
+      const ageMs = this.nowMs - startMs;
+      if (ageMs < STREAM_MS) return ageMs > LATE_RENEWAL_MS;
+      this.#exempt.delete(end);
+    }
+    return false;
   }
 
   #schedulePoll(): void {
     const isNeeded =
-      this.#reads.needsPoll ||
-      this.#connections.needsPoll ||
-      this.#suspended.size > 0 ||
-      this.#report.isOverloaded;
+      this.#reads.needsPoll || this.#connections.needsPoll || this.suspensions.needsPoll;
     if (this.#isPollScheduled || !isNeeded) return;
     this.#isPollScheduled = true;
     const scheduledMs = this.nowMs;
     this.#ports.after(PERIOD_MS + 1, () => {
       this.#isPollScheduled = false;
-      this.#poll(this.nowMs - scheduledMs);
+      this.#reads.poll();
+      this.#connections.poll();
+      const { nowMs } = this;
+      this.suspensions.poll(nowMs, nowMs - scheduledMs);
       this.#schedulePoll();
     });
-  }
-
-  #poll(elapsedMs: number): void {
-    const { nowMs } = this;
-    this.#reads.poll();
-    this.#connections.poll();
-    const loads = new Map<string, number>();
-    const { size } = this.#suspended;
-    this.#peak = size === 0 ? 0 : Math.max(this.#peak, size, ROUND_CONNECTIONS_MIN);
-    this.#spare = this.#reads.meter.isBusy ? 0 : Math.min(size, 2 * this.#spare + 1);
-    this.#resuming = (this.#resuming % 1) + this.#spare + (this.#peak * elapsedMs) / ROUND_MS;
-    let left = this.#resuming;
-    for (const [connection, calls] of this.#suspended) {
-      const host = hostOf(connection.address);
-      loads.set(host, calls + (loads.get(host) ?? 0));
-      if (left-- < 1) continue;
-      this.#suspended.delete(connection);
-      connection.setSuspended(false);
-    }
-    this.#report.update(nowMs, loads.size > 0 ? loads : null);
-    const fields = { connections: this.#suspended.size };
-    if (loads.size > 0) this.#report.warn(nowMs, 'suspended the busiest connections', fields);
   }
 }

@@ -118,7 +118,7 @@ test.each([
     const suspended = (): number => total((one) => Number(one.isSuspended));
     loop.work(200);
     loop.input.submit('other:1', 'read', { run() {}, drop() {}, hasLeft: () => false });
-    for (const client of fleet) loop.input.suspend(client, 100);
+    for (const client of fleet) loop.input.suspensions.suspend(client, 100);
     loop.run(withinMs / 2, () => loop.work(workMs));
     expect(suspended()).toBeGreaterThan(0);
     loop.run(withinMs / 2, () => loop.work(workMs));
@@ -129,6 +129,6 @@ test.each([
 test('a server with idle time suspends no connection', () => {
   const { loop, fleet, run } = setUp(1, 1_000);
   run(1_000);
-  loop.input.suspend(fleet[0] as Client, 100);
+  loop.input.suspensions.suspend(fleet[0] as Client, 100);
   expect(fleet[0]?.isSuspended).toBe(false);
 });

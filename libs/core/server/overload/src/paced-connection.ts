@@ -5,7 +5,8 @@
  * but the client then cannot open any stream. A connection is therefore suspended only while its renewals
  * already have one.
  */
-import type { InputScheduler, InputTask, Suspendable } from './input-scheduler.js';
+import type { InputScheduler, InputTask } from './input-scheduler.js';
+import type { Suspendable } from './suspensions.js';
 
 /** Input that has waited for this long is late. A garbage collection or a burst causes less. */
 const LATE_MS = 300;
@@ -56,14 +57,14 @@ export class PacedConnection implements InputTask {
     if (!this.#isRequesting) this.#lastMs = this.#input.nowMs;
     const isLate = this.#lastMs - this.#unreadSinceMs >= LATE_MS;
     const calls = transport.read(isLate);
-    if (isLate && this.#input.isLarge(calls)) this.suspend(calls);
+    if (this.#input.suspensions.observeRead(calls) && isLate) this.suspend(calls);
     if (transport.unread === 'none') this.#unreadSinceMs = Number.POSITIVE_INFINITY;
     else if (transport.unread === 'buffered') this.received();
     return calls;
   }
 
   suspend(calls: number): void {
-    if (this.#transport.isSuspendable) this.#input.suspend(this.#transport, calls);
+    if (this.#transport.isSuspendable) this.#input.suspensions.suspend(this.#transport, calls);
   }
 
   drop(): void {

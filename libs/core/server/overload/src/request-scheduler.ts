@@ -49,10 +49,7 @@ const WINDOW_MIN = { write: 128, get: 32, list: 8, login: 16, connection: Infini
 const TARGET_MS = { member: 75, gateway: 300 } as const;
 /** At about 500 bytes each, these take 32 MiB. */
 const QUEUED_REQUESTS_MAX = 65_536;
-/**
- * Small clients may exceed the window and the queue by this factor, so that large ones cannot lock them
- * out.
- */
+/** Small clients may exceed the fixed limits by this factor, so that large ones cannot lock them out. */
 const RESERVE = 1.25;
 
 export interface SchedulerOptions {
@@ -206,12 +203,9 @@ export class RequestScheduler {
 
   // Starting.
 
-  #mayStart({ flow, cost, isLight }: Ticket): boolean {
-    // In an overload, most light clients are above their share too.
-    const isModest = this.#isBehind ? flow.load === cost : isLight;
-    const factor = isModest || flow.priority === 'high' ? RESERVE : 1;
+  #mayStart({ isLight }: Ticket): boolean {
     const isWithinMax = this.#startedCost < (isLight ? RESERVE : 1) * this.#options.startedCostMax;
-    return isWithinMax && this.#window.hasRoom(factor) && !this.#budget.isSpent;
+    return isWithinMax && this.#window.hasRoom && !this.#budget.isSpent;
   }
 
   /** Returns the time afterward. */

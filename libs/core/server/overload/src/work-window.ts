@@ -14,7 +14,7 @@ const GAIN = 3;
 /** Below this utilization, twice the work would still fit, so no request waits for the event loop. */
 const IDLE = 0.5;
 /** A busy server cannot measure the wait, so it assumes less each period, down to that of an idle one. */
-const WAIT_DECAY = 0.97;
+const WAIT_DECAY = 0.98;
 /** The wait of an idle server rises at most this fast, so that one stall does not count. */
 const IDLE_WAIT_GROWTH = 1.25;
 /**
@@ -53,8 +53,8 @@ export class WorkWindow {
     this.#floor = this.#sizeMin = sizeMin;
   }
 
-  hasRoom(factor: number): boolean {
-    return this.inProgress < factor * this.#size;
+  get hasRoom(): boolean {
+    return this.inProgress < this.#size;
   }
 
   /** Whether the requests in progress will take longer than the target. */

@@ -49,15 +49,21 @@ describe('write floods', () => {
       expect(light.worstMs).toBeLessThanOrEqual(WINDOW_MS + 3 * quietMs);
     });
 
-    it('is protected if it starts during a flood', () => {
-      const member = new ModelServer();
-      member.add({ address: 'a:2', concurrency: 1_000 });
-      member.run(300);
-      const light = member.add({ address: 'a:1', perSecond: 500 });
-      member.run(2_500);
-      member.run(300);
-      expect(light.worstMs).toBeLessThan(WINDOW_MS + 10);
-    });
+    it.each([
+      [1, 1_000, 500],
+      [20, 500, 200],
+    ])(
+      'is protected if it starts during a flood of %i times %i',
+      (count, concurrency, perSecond) => {
+        const member = new ModelServer();
+        member.addMany(count, 'a', { concurrency });
+        member.run(300);
+        const light = member.add({ address: 'a:1', perSecond });
+        member.run(2_500);
+        member.run(300);
+        expect(light.worstMs).toBeLessThan(WINDOW_MS + 10);
+      },
+    );
 
     it('stays light after a stall', () => {
       const { member, light, quietMs } = withLightClient();

@@ -162,8 +162,12 @@ export class Http1Server {
       this.#handler(request, response);
     };
     // The streams of HTTP/2 arrive as in-process sockets, and their connection was already queued.
-    const input = httpExemption(request.method, request.url) === 'request' ? null : this.#input;
+    const input = this.#input;
     if (input === null || !(socket instanceof Socket)) return start();
+    if (httpExemption(request.method, request.url) === 'request') {
+      response.once('close', input.exemptStarted());
+      return start();
+    }
     input.submit(addressOf(socket), 'request', {
       run: start,
       drop: () => void socket.destroy(),

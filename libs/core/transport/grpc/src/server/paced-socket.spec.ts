@@ -1,4 +1,3 @@
-/** These tests use real sockets, because `PacedSocket` depends on private fields of Node.js. */
 import { once } from 'node:events';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 import { NO_PROBE } from '@conclave/base';
@@ -7,7 +6,7 @@ import { PacedSocket } from './paced-socket.js';
 
 const iteration = (): Promise<void> => new Promise(setImmediate);
 
-test('a socket is not read while it waits in the queue, and all its input arrives in order', async () => {
+test('the input of a socket waits in the queue, and all of it arrives in order', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1').setNoDelay();
@@ -36,10 +35,10 @@ test('a socket is not read while it waits in the queue, and all its input arrive
   await send('a');
   await send('bcdef');
   await send('gh');
-  const waiting = { received, bytesRead: socket.bytesRead };
+  const waiting = received;
   while (received.length < 8) await iteration().then(tasks.shift());
   client.destroy();
   server.close();
-  expect(waiting).toEqual({ received: 'a', bytesRead: 6 });
+  expect(waiting).toBe('a');
   expect(received).toBe('abcdefgh');
 });

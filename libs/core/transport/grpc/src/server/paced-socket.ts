@@ -12,15 +12,10 @@ export interface InputReceiver extends Pick<PacedTransport, 'isSuspendable' | 's
   process(chunk: Buffer, isLate: boolean): number;
 }
 
-/** `pause()` saves no system calls, because Node.js keeps reading until its buffer is full. */
-interface NativeStream extends Readable {
-  readonly _handle?: { readonly reading?: boolean; readStop(): void; readStart(): void } | null;
-}
-
 export class PacedSocket implements PacedTransport {
   readonly address: string;
   unread: PacedTransport['unread'] = 'none';
-  readonly #socket: NativeStream;
+  readonly #socket: Readable;
   readonly #receiver: InputReceiver;
   readonly #paced: PacedConnection;
   /** The input of the next read. The socket is paused while this waits. */
@@ -30,7 +25,7 @@ export class PacedSocket implements PacedTransport {
   static attach(socket: Readable, receiver: InputReceiver, input: InputScheduler): PacedConnection {
     const paced = new PacedSocket(socket, receiver, input);
     socket.on('data', (chunk: Buffer) => paced.#received(chunk));
-    socket.on('close', () => input.closed(paced));
+    socket.on('close', () => input.suspensions.closed(paced));
     return paced.#paced;
   }
 
@@ -57,7 +52,7 @@ export class PacedSocket implements PacedTransport {
     const earlier = this.#chunk;
     this.#chunk = earlier === null ? chunk : Buffer.concat([earlier, chunk]);
     this.#isFullRead = chunk.length % FULL_READ_BYTES === 0;
-    if (earlier === null && this.#paced.received()) this.#socket.pause()._handle?.readStop();
+    if (earlier === null && this.#paced.received()) this.#socket.pause();
   }
 
   read(isLate: boolean): number {
@@ -73,10 +68,7 @@ export class PacedSocket implements PacedTransport {
     } else {
       const isLikely = this.#isFullRead || socket.readableLength > 0;
       [this.#chunk, this.unread] = [null, isLikely ? 'likely' : 'none'];
-      if (socket.isPaused()) {
-        socket.resume();
-        if (socket._handle?.reading === true) socket._handle.readStart();
-      }
+      if (socket.isPaused()) socket.resume();
     }
     return receiver.callsOpened - callsOpened;
   }
