@@ -12,7 +12,7 @@ const PATHS = ['members', 'follower', 'gateway'];
 const FLAGS = {
   paths: ['', `Where all clients connect: ${PATHS.join(', ')}`],
   rounds: [4, 'Rounds of each build, each on a new cluster'],
-  writers: [2_000, 'Writes that the flood keeps outstanding'],
+  writers: [10_000, 'Writes that the flood keeps outstanding'],
   seconds: [10, 'Duration of the measurement'],
   warmUpSeconds: [5, 'Duration of both loads before the measurement'],
   against: ['', 'Compare with this conclave-node bundle'],

@@ -119,6 +119,8 @@ export class Flow extends Position {
   /** The cost that is queued or in progress. */
   load = 0;
   idleSinceMs = Number.POSITIVE_INFINITY;
+  /** A caller has left in this period. */
+  hasAbandoned = false;
   /**
    * Earned while the flow is quiet, and spent while it is heavy. Only this history distinguishes a fast
    * client from one of the many connections of a flood.
@@ -138,6 +140,7 @@ export class Flow extends Position {
 
   /** A flow that begins during a flood is never quiet, so it is light at half the mean load of the flood. */
   endPeriod(floodLoad: number): void {
+    this.hasAbandoned = false;
     if (this.load <= floodLoad / 2) this.#credit = Math.max(this.#credit, floodLoad / 2);
   }
 

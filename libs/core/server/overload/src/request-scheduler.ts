@@ -38,6 +38,8 @@ const LATE_SHARE = 0.5;
 const REJECTED_SHARE = 0.9;
 /** A failover or a slow sync takes less than this. */
 const STALL_MS = 3_000;
+/** Half the smallest window, so even a slow machine starts these writes within a quarter of a second. */
+const NEWEST_WRITES = 64;
 /** Longer timeouts do not change the order. A member gives up on a write after about this time. */
 const TIMEOUT_MS_MAX = 7_000;
 /** The smallest window of each type. It keeps the log or the thread pool busy on a slow machine. */
@@ -165,6 +167,7 @@ export class RequestScheduler {
     const { ticket } = request;
     if (ticket === null) return;
     this.meter.abandoned(ticket.cost);
+    ticket.flow.hasAbandoned = true;
     // A write stays in the window, because its entry remains in the log.
     this.#end(ticket, this.#options.type !== 'write');
   }
@@ -280,7 +283,9 @@ export class RequestScheduler {
     const { isBusy } = this.meter;
     const share = this.#backlogMs > timeoutMs ? LATE_SHARE : REJECTED_SHARE;
     const waitMsMax = isBusy ? share * timeoutMs : timeoutMs;
-    if (!ticket.hasEnded && nowMs - request.startMs < waitMsMax) return false;
+    const isOverdue =
+      nowMs - request.startMs >= waitMsMax || (isBusy && this.#hasStaleWrites(flow));
+    if (!ticket.hasEnded && !isOverdue) return false;
     this.#queue.remove(flow, false);
     if (ticket.hasEnded) return true;
     if (isBusy) this.#reject(ticket, 'delay');
@@ -289,6 +294,12 @@ export class RequestScheduler {
       runner.expire(request);
     }
     return true;
+  }
+
+  /** Writes keep their order, so a connection's newest can go first only if its older ones are rejected. */
+  #hasStaleWrites({ hasAbandoned, queue }: Flow): boolean {
+    const isLong = this.#options.type === 'write' && queue.length > NEWEST_WRITES;
+    return isLong && hasAbandoned && this.#isFutile && this.meter.keepsAbandoning;
   }
 
   #isFull(flow: Flow): boolean {

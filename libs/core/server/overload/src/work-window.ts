@@ -22,6 +22,11 @@ const IDLE_WAIT_GROWTH = 1.25;
  * several times as long as a full window takes on the slowest supported machine.
  */
 const HOLD_MS = 1_000;
+/**
+ * If a busy server finishes nothing, it is still working on abandoned writes, and must admit no more. They
+ * count for as long as a member waits for a write.
+ */
+const BUSY_HOLD_MS = 7_000;
 
 /** The requests that started in one period. */
 export interface Cohort {
@@ -93,7 +98,8 @@ export class WorkWindow {
     this.#size = isUnlimited ? Infinity : Math.max(this.#floor, used * factor);
     if (this.#newest.cost > 0) this.#older.push(this.#newest);
     this.#newest = { startMs: nowMs, cost: 0 };
-    while (nowMs - (this.#older.peek()?.startMs ?? nowMs) > HOLD_MS) {
+    const holdMs = isSilent && utilization > BUSY ? BUSY_HOLD_MS : HOLD_MS;
+    while (nowMs - (this.#older.peek()?.startMs ?? nowMs) > holdMs) {
       const cohort = this.#older.shift() as Cohort;
       this.remove(cohort, cohort.cost);
     }

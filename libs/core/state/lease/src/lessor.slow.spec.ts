@@ -275,6 +275,15 @@ describe('checkpoints', () => {
     expect(lessor.view(1n, 6 * MINUTE)?.remaining).toBe(3_600);
   });
 
+  test('are postponed while a renewal waits for a reset', () => {
+    const lessor = checkpointing();
+    lessor.grant(1n, 3_600, 0, 10);
+    expect(lessor.dueCheckpoints(5 * MINUTE, 10).length).toBe(1);
+    expect(lessor.renew(1n, 9 * MINUTE)).toBe('checkpointed');
+    expect(lessor.dueCheckpoints(13 * MINUTE, 10)).toEqual([]);
+    expect(lessor.dueCheckpoints(14 * MINUTE, 10).length).toBe(1);
+  });
+
   test('are ignored if measured before a reset', () => {
     const lessor = checkpointing();
     lessor.grant(1n, 3_600, 0, 10);

@@ -234,10 +234,11 @@ export class Lessor implements Leases {
     const lease = this.#get(id);
     if (lease === undefined) return 'not-found';
     if (lease.deadlineMs <= Math.min(nowMs, this.#enforcedUntilMs)) return 'expired';
-    if (needsReset(lease)) return 'checkpointed';
-    this.#expiry.setDeadline(lease, nowMs + lease.ttl * 1_000);
+    const isRenewed = !needsReset(lease);
+    if (isRenewed) this.#expiry.setDeadline(lease, nowMs + lease.ttl * 1_000);
+    // On a slow cluster, the next checkpoint could otherwise be due after each reset, until the lease expires.
     this.#scheduleCheckpoint(lease, nowMs);
-    return lease.ttl;
+    return isRenewed ? lease.ttl : 'checkpointed';
   }
 
   expired(nowMs: number, costMax: number, retryMs: number): readonly bigint[] {
