@@ -15,6 +15,7 @@ const unpaced = (kinds: string) =>
 /** Each inserts code after a text that occurs once in the bundles of the member and the gateway. */
 const ABLATIONS: Readonly<Record<string, readonly [after: string, code: string]>> = {
   window: ['return isWithinMax &&', ' !this.#budget.isSpent || false &&'],
+  reserve: ['const isModest =', ' true ? false :'],
   'light-first': ['const isLight = !this.isHeavy &&', 'false &&'],
   'fair-order': ['peek(isFair) {', 'isFair = false;'],
   'newest-first': ['this.#isFutile = missed > 1', ' && false'],

@@ -51,7 +51,7 @@ const WINDOW_MIN = { write: 128, get: 32, list: 8, login: 16, connection: Infini
 const TARGET_MS = { member: 75, gateway: 300 } as const;
 /** At about 500 bytes each, these take 32 MiB. */
 const QUEUED_REQUESTS_MAX = 65_536;
-/** Small clients may exceed the fixed limits by this factor, so that large ones cannot lock them out. */
+/** Small clients may exceed each limit by this factor, so that large ones cannot lock them out. */
 const RESERVE = 1.25;
 
 export interface SchedulerOptions {
@@ -70,6 +70,8 @@ export interface SchedulerPorts extends MeterPorts {
   readonly scheduler: Scheduler;
   /** Runs `start`, and submits the requests that it starts as one group. */
   batch?(start: () => void): void;
+  /** Whether committed entries are waiting to be applied. */
+  isApplying?(): boolean;
 }
 
 export class RequestScheduler {
@@ -179,7 +181,8 @@ export class RequestScheduler {
     if (!meter.endPeriod(nowMs, this.#ports)) return;
     // A short stall is no sign that an overloaded server could do more.
     const isStalled = meter.isSilent && nowMs - this.#overloadedMs < STALL_MS;
-    this.#window.endPeriod(nowMs, isStalled ? BUSY : meter.utilization, meter.rate);
+    const isApplying = this.#ports.isApplying?.() === true;
+    this.#window.endPeriod(nowMs, isStalled ? BUSY : meter.utilization, meter.rate, isApplying);
     const { timeoutMs, hasPriorities } = this.#sweep(nowMs);
     const { length, cost } = this.#queue;
     const isBacklogged = length > 0 && meter.isBusy;
@@ -206,9 +209,12 @@ export class RequestScheduler {
 
   // Starting.
 
-  #mayStart({ isLight }: Ticket): boolean {
+  #mayStart({ flow, cost, isLight }: Ticket): boolean {
+    // In an overload, most light clients are above their share too.
+    const isModest = this.#isBehind ? flow.load === cost : isLight;
+    const factor = isModest || flow.priority === 'high' ? RESERVE : 1;
     const isWithinMax = this.#startedCost < (isLight ? RESERVE : 1) * this.#options.startedCostMax;
-    return isWithinMax && this.#window.hasRoom && !this.#budget.isSpent;
+    return isWithinMax && this.#window.hasRoom(factor) && !this.#budget.isSpent;
   }
 
   /** Returns the time afterward. */

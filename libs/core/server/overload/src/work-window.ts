@@ -14,7 +14,7 @@ const GAIN = 3;
 /** Below this utilization, twice the work would still fit, so no request waits for the event loop. */
 const IDLE = 0.5;
 /** A busy server cannot measure the wait, so it assumes less each period, down to that of an idle one. */
-const WAIT_DECAY = 0.98;
+const WAIT_DECAY = 0.97;
 /** The wait of an idle server rises at most this fast, so that one stall does not count. */
 const IDLE_WAIT_GROWTH = 1.25;
 /**
@@ -23,10 +23,10 @@ const IDLE_WAIT_GROWTH = 1.25;
  */
 const HOLD_MS = 1_000;
 /**
- * If a busy server finishes nothing, it is still working on abandoned writes, and must admit no more. They
- * count for as long as a member waits for a write.
+ * If a member applies entries but finishes no write, it is working on abandoned ones, and must admit no
+ * more. They count for as long as a member waits for a write.
  */
-const BUSY_HOLD_MS = 7_000;
+const APPLYING_HOLD_MS = 7_000;
 
 /** The requests that started in one period. */
 export interface Cohort {
@@ -58,8 +58,8 @@ export class WorkWindow {
     this.#floor = this.#sizeMin = sizeMin;
   }
 
-  get hasRoom(): boolean {
-    return this.inProgress < this.#size;
+  hasRoom(factor: number): boolean {
+    return this.inProgress < factor * this.#size;
   }
 
   /** Whether the requests in progress will take longer than the target. */
@@ -86,7 +86,7 @@ export class WorkWindow {
   }
 
   /** `rate` is the cost that has recently completed per millisecond. */
-  endPeriod(nowMs: number, utilization: number, rate: number): void {
+  endPeriod(nowMs: number, utilization: number, rate: number, isApplying: boolean): void {
     const isSilent = this.#fastestMs === Infinity;
     this.#estimateWait(isSilent ? 1 : utilization);
     this.#floor = this.#sizeMin + rate * (this.#targetMs + this.#waitMs);
@@ -98,7 +98,7 @@ export class WorkWindow {
     this.#size = isUnlimited ? Infinity : Math.max(this.#floor, used * factor);
     if (this.#newest.cost > 0) this.#older.push(this.#newest);
     this.#newest = { startMs: nowMs, cost: 0 };
-    const holdMs = isSilent && utilization > BUSY ? BUSY_HOLD_MS : HOLD_MS;
+    const holdMs = isSilent && isApplying ? APPLYING_HOLD_MS : HOLD_MS;
     while (nowMs - (this.#older.peek()?.startMs ?? nowMs) > holdMs) {
       const cohort = this.#older.shift() as Cohort;
       this.remove(cohort, cohort.cost);

@@ -34,7 +34,7 @@ export class CallSchedulers {
     this.#schedulers = {
       write: new RequestScheduler(
         { type: 'write', queuedBytesMax, startedCostMax: STARTED_WRITE_COST_MAX },
-        { ...ports, batch },
+        { ...ports, batch, isApplying: () => replica.commitIndex > replica.appliedIndex },
       ),
       get: new RequestScheduler({ type: 'get', queuedBytesMax }, ports),
       list: new RequestScheduler({ type: 'list', queuedBytesMax }, ports),
