@@ -24,7 +24,7 @@ export const KUBERNETES = {
 };
 
 /** The overload control uses private fields of Node's sockets. */
-const SOCKET_FIELD_TESTS = ['grpc/src/server/paced-socket', 'sockets/src/listening-socket'];
+const SOCKET_FIELD_TESTS = ['sockets/src/listening-socket'];
 /** Tests of code that depends on the runtime's version. */
 export const RUNTIME_UNIT_TESTS = [
   'private-api.spec',
