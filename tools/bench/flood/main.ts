@@ -63,7 +63,7 @@ export const flood = defineCommand(
   },
 );
 
-/** Without a gateway, the flood goes to the leader or a follower, and the light client to all members in turn. */
+/** Without a gateway, the flood goes to the leader or a follower, and the light client to all members. */
 async function measure(
   cluster: Cluster,
   path: string,

@@ -16,10 +16,10 @@ import { type Flow, type Host, Level, type Ticket } from './flow.js';
 /** The shares in fair order. They are released behavior. */
 const WEIGHT: Readonly<Record<Priority, number>> = { high: 4, normal: 1, low: 1 / 16 };
 /**
- * In arrival order, a request yields to light ones for this part of its timeout, which leaves it enough
- * time.
+ * In arrival order, a heavy request yields to light ones for this part of its timeout, which leaves it
+ * enough time.
  */
-const YIELD_SHARE: Readonly<Record<Priority, number>> = { high: -0.4, normal: 0.4, low: 0.6 };
+const YIELD_SHARE: Readonly<Record<Priority, number>> = { high: 0.2, normal: 0.4, low: 0.6 };
 /**
  * The cost that a client which has been idle may start ahead of the others: a few lists, or a batch of
  * gets.
@@ -98,9 +98,10 @@ export class FairQueue {
     this.length += sign;
   }
 
-  #arrivalMs({ request, flow: { priority }, isLight, timeoutMs }: Ticket): number {
+  #arrivalMs({ request, flow: { priority, isHeavy }, isLight, timeoutMs }: Ticket): number {
     if (isLight && priority === 'normal') return request.startMs;
-    return request.startMs + YIELD_SHARE[priority] * Math.min(timeoutMs, this.#timeoutMsMax);
+    const share = priority === 'high' && !isHeavy ? -YIELD_SHARE.normal : YIELD_SHARE[priority];
+    return request.startMs + share * Math.min(timeoutMs, this.#timeoutMsMax);
   }
 }
 

@@ -11,6 +11,8 @@ const LIGHT_LOAD = 8;
 const LIGHT_LOAD_MAX = 256;
 /** A client with 500 requests per second remains light through a failover of two seconds. */
 const CREDIT_MAX = 1_024;
+/** A few fast clients stay below this load together, and the smaller connections of a flood do not. */
+const SMALL_LOAD_MAX = 512;
 /** Further clients share one flow per priority. This is above the limit on connections. */
 const FLOWS_MAX = 65_536;
 /**
@@ -119,13 +121,17 @@ export class Flow extends Position {
   /** The cost that is queued or in progress. */
   load = 0;
   idleSinceMs = Number.POSITIVE_INFINITY;
-  /** A caller has left in this period. */
-  hasAbandoned = false;
+  /** In the last period, more callers left than a light client has, and more than half as many as arrived. */
+  isFailing = false;
+  #abandoned = 0;
+  #arrived = 0;
   /**
    * Earned while the flow is quiet, and spent while it is heavy. Only this history distinguishes a fast
    * client from one of the many connections of a flood.
    */
   #credit = 0;
+  /** The load up to which it is light in this period, even without credit. */
+  #allowance = 0;
 
   constructor(host: Host, priority: Priority) {
     super();
@@ -135,18 +141,25 @@ export class Flow extends Position {
 
   get isHeavy(): boolean {
     if (this.load > (this.priority === 'low' ? 0 : LIGHT_LOAD_MAX)) return true;
-    return this.load > LIGHT_LOAD + this.#credit && this.priority !== 'high';
+    return (
+      this.load > LIGHT_LOAD + Math.max(this.#credit, this.#allowance) && this.priority !== 'high'
+    );
   }
 
-  /** A flow that begins during a flood is never quiet, so it is light at half the mean load of the flood. */
-  endPeriod(floodLoad: number): void {
-    this.hasAbandoned = false;
-    if (this.load <= floodLoad / 2) this.#credit = Math.max(this.#credit, floodLoad / 2);
+  abandoned(): void {
+    this.#abandoned++;
+  }
+
+  endPeriod(allowance: number): void {
+    this.isFailing = this.#abandoned > Math.max(LIGHT_LOAD, this.#arrived / 2);
+    this.#abandoned = this.#arrived = 0;
+    this.#allowance = allowance;
   }
 
   /** Returns whether the request is light. */
   add(cost: number): boolean {
     const { host } = this;
+    this.#arrived++;
     this.load += cost;
     this.idleSinceMs = Number.POSITIVE_INFINITY;
     host.demand += cost;
@@ -169,6 +182,7 @@ export class FlowTable {
   /** At the end of the last period. */
   heavyFlows = 0;
   #heavyLoad = 0;
+  #smallLoad = 0;
   readonly hosts = new Map<string, Host>();
   readonly #flows: Readonly<Record<Priority, Map<string, Flow>>> = {
     high: new Map(),
@@ -202,12 +216,15 @@ export class FlowTable {
 
   /** Removes idle flows. `decay` is the part of the demand that remains. */
   endPeriod(nowMs: number, decay: number): void {
-    const floodLoad = Math.min(CREDIT_MAX, this.#heavyLoad / Math.max(1, this.heavyFlows));
-    this.heavyFlows = this.#heavyLoad = 0;
+    // A flow that begins during a flood is never quiet, so it is light at half the flood's mean load.
+    const smallLoadMax = this.#heavyLoad / Math.max(1, this.heavyFlows) / 2;
+    const allowance = this.#smallLoad <= SMALL_LOAD_MAX ? smallLoadMax : 0;
+    this.heavyFlows = this.#heavyLoad = this.#smallLoad = 0;
     this.#last = null;
     for (const flows of Object.values(this.#flows)) {
       for (const [address, flow] of flows) {
-        flow.endPeriod(floodLoad);
+        flow.endPeriod(allowance);
+        if (flow.load > LIGHT_LOAD && flow.load <= smallLoadMax) this.#smallLoad += flow.load;
         if (flow.isHeavy) {
           this.heavyFlows++;
           this.#heavyLoad += flow.load;

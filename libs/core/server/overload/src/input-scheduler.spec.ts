@@ -1,11 +1,12 @@
 import { VirtualLoop } from './testing/virtual-loop.js';
 
 /** Returns the most HTTP requests that one iteration starts, at a time after an exempt one has begun. */
-function batchSize(afterMs: number, isBusy: boolean, hasEnded = false): number {
+function batchSize(afterMs: number, isBusy: boolean, hasEnded = false, isStorm = true): number {
   const loop = new VirtualLoop();
   const end = loop.input.exemptStarted();
   loop.run(afterMs, () => loop.work(isBusy ? 5 : 0));
   if (hasEnded) end();
+  if (isStorm) loop.input.reportDrops();
   let started = 0;
   const task = { run: () => void started++, drop() {}, hasLeft: () => false };
   for (let i = 0; i < 50; i++) loop.input.submit('a:1', 'request', task);
@@ -15,7 +16,7 @@ function batchSize(afterMs: number, isBusy: boolean, hasEnded = false): number {
   return first;
 }
 
-test('a busy server starts one HTTP request per iteration while a renewal is late', () => {
+test('in a storm, a busy server starts one HTTP request per iteration while a renewal is late', () => {
   expect(batchSize(500, true)).toBe(1);
 });
 
@@ -26,4 +27,8 @@ test.each([
   ['the server is idle', 500, false, false],
 ])('it starts all if %s', (_, afterMs, isBusy, hasEnded) => {
   expect(batchSize(afterMs, isBusy, hasEnded)).toBe(50);
+});
+
+test('without a storm, a late renewal delays nothing', () => {
+  expect(batchSize(500, true, false, false)).toBe(50);
 });

@@ -138,7 +138,9 @@ export class InputScheduler {
   }
 
   #isRenewalLate(): boolean {
-    if (!this.#connections.meter.isBusy) return false;
+    // Without a storm of HTTP requests, a renewal is late for another reason.
+    const { meter, report } = this.#connections;
+    if (!meter.isBusy || !report.isOverloaded) return false;
     for (const [end, startMs] of this.#exempt) {
       const ageMs = this.nowMs - startMs;
       if (ageMs < STREAM_MS) return ageMs > LATE_RENEWAL_MS;

@@ -90,8 +90,6 @@ export class RequestScheduler {
   /** How long the queue would take in arrival order. */
   #backlogMs = 0;
   /** That order would miss a deadline. */
-  #isBehind = false;
-  /** It would, or requests with a priority are waiting for their share. */
   #isFair = false;
   /** More callers leave than are served, so their real deadlines are shorter than the stated ones. */
   #isFutile = false;
@@ -169,7 +167,7 @@ export class RequestScheduler {
     const { ticket } = request;
     if (ticket === null) return;
     this.meter.abandoned(ticket.cost);
-    ticket.flow.hasAbandoned = true;
+    ticket.flow.abandoned();
     // A write stays in the window, because its entry remains in the log.
     this.#end(ticket, this.#options.type !== 'write');
   }
@@ -183,15 +181,14 @@ export class RequestScheduler {
     const isStalled = meter.isSilent && nowMs - this.#overloadedMs < STALL_MS;
     const isApplying = this.#ports.isApplying?.() === true;
     this.#window.endPeriod(nowMs, isStalled ? BUSY : meter.utilization, meter.rate, isApplying);
-    const { timeoutMs, hasPriorities } = this.#sweep(nowMs);
+    const timeoutMs = this.#sweep(nowMs);
     const { length, cost } = this.#queue;
     const isBacklogged = length > 0 && meter.isBusy;
     const missed = isBacklogged ? meter.abandonedRatio : 0;
     this.#backlogMs = length > 0 ? (cost + this.#window.inProgress) / meter.capacity : 0;
     this.#isFutile = missed > 1;
-    this.#isBehind = missed > MISSED_RATIO || this.#backlogMs > timeoutMs * FAIR_SHARE;
-    this.#isFair = this.#isBehind || hasPriorities;
-    if (this.#isBehind && isBacklogged && !meter.isSilent) this.#overloadedMs = nowMs;
+    this.#isFair = missed > MISSED_RATIO || this.#backlogMs > timeoutMs * FAIR_SHARE;
+    if (this.#isFair && isBacklogged && !meter.isSilent) this.#overloadedMs = nowMs;
     if (this.#isFutile && meter.keepsAbandoning)
       this.report.failed('clients gave up while they were waiting');
     this.report.endPeriod(nowMs, length, this.#flows);
@@ -204,14 +201,14 @@ export class RequestScheduler {
     this.#queue.push(ticket, this.#isFutile);
     if (this.#mayStart(ticket)) this.#scheduleDispatch();
     const isLate = this.#queue.costBefore(flow) > this.meter.capacity * timeoutMs * LATE_SHARE;
-    if (this.#isBehind && isLate && flow.queue.length > 2) runner.exceedsShare?.(request);
+    if (this.#isFair && isLate && flow.queue.length > 2) runner.exceedsShare?.(request);
   }
 
   // Starting.
 
   #mayStart({ flow, cost, isLight }: Ticket): boolean {
     // In an overload, most light clients are above their share too.
-    const isModest = this.#isBehind ? flow.load === cost : isLight;
+    const isModest = this.#isFair ? flow.load === cost : isLight;
     const factor = isModest || flow.priority === 'high' ? RESERVE : 1;
     const isWithinMax = this.#startedCost < (isLight ? RESERVE : 1) * this.#options.startedCostMax;
     return isWithinMax && this.#window.hasRoom(factor) && !this.#budget.isSpent;
@@ -269,15 +266,13 @@ export class RequestScheduler {
   // Ending.
 
   /** Removes the requests that cannot wait any longer, and returns the shortest timeout of the others. */
-  #sweep(nowMs: number): { timeoutMs: number; hasPriorities: boolean } {
+  #sweep(nowMs: number): number {
     let timeoutMs = this.#options.timeoutMsMax;
-    let hasPriorities = false;
     for (const flow of this.#queue.flows) {
       while (this.#removeOverdue(flow, nowMs));
       timeoutMs = Math.min(timeoutMs, flow.queue.peek()?.timeoutMs ?? Infinity);
-      hasPriorities ||= flow.priority !== 'normal';
     }
-    return { timeoutMs, hasPriorities };
+    return timeoutMs;
   }
 
   /** Returns true if it has removed the oldest request of the flow. */
@@ -303,9 +298,9 @@ export class RequestScheduler {
   }
 
   /** Writes keep their order, so a connection's newest can go first only if its older ones are rejected. */
-  #hasStaleWrites({ hasAbandoned, queue }: Flow): boolean {
+  #hasStaleWrites({ isFailing, queue }: Flow): boolean {
     const isLong = this.#options.type === 'write' && queue.length > NEWEST_WRITES;
-    return isLong && hasAbandoned && this.#isFutile && this.meter.keepsAbandoning;
+    return isLong && isFailing && this.#isFutile && this.meter.keepsAbandoning;
   }
 
   #isFull(flow: Flow): boolean {

@@ -158,13 +158,23 @@ describe('write floods', () => {
       expect(completed(normal)).toBeGreaterThan(10 * completed(low));
     });
 
-    it('share by priority although no deadline is at risk', () => {
+    it('do not fail because a client of low priority joins', () => {
       const member = Object.assign(new ModelServer(), { capacity: 2 });
-      const normal = member.add({ address: 'a:1', concurrency: 1_000 });
-      const low = member.add({ address: 'b:1', concurrency: 1_000, priority: 'low' });
-      member.run(2_000);
-      member.run(2_000);
-      expect(completed(normal) / completed(low) / 16).toBeCloseTo(1, 0);
+      const steady = member.add({ address: 'a:1', perSecond: 1_000, timeoutMs: 3_000 });
+      for (let i = 0; i < 20; i++) member.add({ address: `host${i}:1`, concurrency: 80 });
+      member.add({ address: 'b:1', perSecond: 20, priority: 'low' });
+      member.run(10_000);
+      expect([steady.rejections.length, completed(steady) > 7_000]).toEqual([0, true]);
+    });
+
+    it('stay heavy beside a much larger one', () => {
+      const member = Object.assign(new ModelServer(), { capacity: 2 });
+      const light = member.add({ address: 'a:1', concurrency: 1 });
+      member.add({ address: 'b:1', concurrency: 3_000 });
+      for (let i = 0; i < 20; i++) member.add({ address: `host${i}:1`, concurrency: 100 });
+      member.run(5_000);
+      member.run(3_000);
+      expect(light.worstMs).toBeLessThan(200);
     });
 
     it('continue if a leader has lost their writes in flight', () => {
@@ -187,6 +197,19 @@ describe('write floods', () => {
       expect(flood.worstMs).toBeLessThan(TIMEOUT_MS);
       expect(completed(flood)).toBeGreaterThan(3 * 12_000);
       expect(light.rejections).toEqual([]);
+    });
+
+    it('do not affect a connection on which a few callers leave during a stall', () => {
+      const member = Object.assign(new ModelServer(), { capacity: 2, utilizationMin: 1 });
+      const patient = member.add({ address: 'a:1', perSecond: 800 });
+      member.add({ address: 'a:1', perSecond: 80, patienceMs: 300 });
+      member.run(2_000);
+      member.isStalled = true;
+      member.run(2_000);
+      expect(patient.rejections).toEqual([]);
+      member.isStalled = false;
+      member.run(3_000);
+      expect(patient.rejections).toEqual([]);
     });
 
     it('do not affect a burst that finishes in time', () => {

@@ -236,7 +236,7 @@ export class Lessor implements Leases {
     if (lease.deadlineMs <= Math.min(nowMs, this.#enforcedUntilMs)) return 'expired';
     const isRenewed = !needsReset(lease);
     if (isRenewed) this.#expiry.setDeadline(lease, nowMs + lease.ttl * 1_000);
-    // On a slow cluster, the next checkpoint could otherwise be due after each reset, until the lease expires.
+    // On a slow cluster, a new checkpoint could otherwise follow each reset, until the lease expires.
     this.#scheduleCheckpoint(lease, nowMs);
     return isRenewed ? lease.ttl : 'checkpointed';
   }

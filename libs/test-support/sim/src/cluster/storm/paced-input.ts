@@ -1,4 +1,4 @@
-/** The server's end of a client connection, whose reads are queued and which can be suspended, as in HTTP/2. */
+/** The server's end of a client connection, with the queued reads and the suspension of HTTP/2. */
 import { type CallHandler, Fifo, type ServerCall, type ServerCallEvents } from '@conclave/base';
 import {
   FRAMES_PER_READ,
