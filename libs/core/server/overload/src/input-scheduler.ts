@@ -20,7 +20,7 @@ const WAIT_MS = 300;
  * are late.
  */
 const DEFERRED_MS = { tls: 4, http1: 0.25, http2: 0.25, request: 0.1, read: 0 } as const;
-/** With 700 ms, storms at members lost leases. With 300 ms, a gateway served fewer bystanders. */
+/** A higher value leaves a renewal too little of its timeout. A lower one is normal at a busy gateway. */
 const LATE_RENEWAL_MS = 400;
 /** An exempt request that has taken longer than this is a stream, or has a slow client. */
 const STREAM_MS = 3_000;
