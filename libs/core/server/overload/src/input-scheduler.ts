@@ -24,6 +24,8 @@ const DEFERRED_MS = { tls: 4, http1: 0.25, http2: 0.25, request: 0.1, read: 0 } 
 const LATE_RENEWAL_MS = 400;
 /** An exempt request that has taken longer than this is a stream, or has a slow client. */
 const STREAM_MS = 3_000;
+/** A storm counts for this long after the kernel's last drop, as long as the overload is reported. */
+const STORM_MS = 5_000;
 
 export interface InputTask {
   /** A read returns the number of its calls. */
@@ -51,6 +53,7 @@ export class InputScheduler {
   readonly #reads: RequestScheduler;
   /** The start times of the exempt HTTP requests in progress, oldest first. */
   readonly #exempt = new Map<object, number>();
+  #droppedMs = Number.NEGATIVE_INFINITY;
   #isPollScheduled = false;
   readonly #runner: RequestRunner<QueuedTask> = {
     start: (queued) => {
@@ -95,6 +98,7 @@ export class InputScheduler {
 
   /** Reports that the kernel drops new connections. */
   reportDrops(): void {
+    this.#droppedMs = this.nowMs;
     this.#connections.report.failed('dropped new connections');
     this.#schedulePoll();
   }
@@ -138,9 +142,9 @@ export class InputScheduler {
   }
 
   #isRenewalLate(): boolean {
-    // Without a storm of HTTP requests, a renewal is late for another reason.
-    const { meter, report } = this.#connections;
-    if (!meter.isBusy || !report.isOverloaded) return false;
+    // Without a storm of HTTP requests, a renewal is late for another reason. Clients that leave the
+    // queue are no evidence of a storm, because this rule itself makes them leave.
+    if (!this.#connections.meter.isBusy || this.nowMs - this.#droppedMs >= STORM_MS) return false;
     for (const [end, startMs] of this.#exempt) {
       const ageMs = this.nowMs - startMs;
       if (ageMs < STREAM_MS) return ageMs > LATE_RENEWAL_MS;
