@@ -13,6 +13,8 @@ const LIGHT_LOAD_MAX = 256;
 const CREDIT_MAX = 1_024;
 /** A few fast clients stay below this load together, and the smaller connections of a flood do not. */
 const SMALL_LOAD_MAX = 512;
+/** If all callers leave within the longest timeout, at least this part of them leaves in each period. */
+const LEAVING_SHARE = 1 / 70;
 /** Further clients share one flow per priority. This is above the limit on connections. */
 const FLOWS_MAX = 65_536;
 /**
@@ -121,7 +123,7 @@ export class Flow extends Position {
   /** The cost that is queued or in progress. */
   load = 0;
   idleSinceMs = Number.POSITIVE_INFINITY;
-  /** In the last period, more callers left than a light client has, and more than half as many as arrived. */
+  /** In the last period, more than half as many callers left as arrived, and a real part of its load. */
   isFailing = false;
   #abandoned = 0;
   #arrived = 0;
@@ -151,7 +153,7 @@ export class Flow extends Position {
   }
 
   endPeriod(allowance: number): void {
-    this.isFailing = this.#abandoned > Math.max(LIGHT_LOAD, this.#arrived / 2);
+    this.isFailing = this.#abandoned > Math.max(this.load * LEAVING_SHARE, this.#arrived / 2);
     this.#abandoned = this.#arrived = 0;
     this.#allowance = allowance;
   }

@@ -212,6 +212,36 @@ describe('write floods', () => {
       expect(patient.rejections).toEqual([]);
     });
 
+    it('come no earlier for a burst during a stall, if a few callers of its connection leave', () => {
+      const member = Object.assign(new ModelServer(), { capacity: 2, utilizationMin: 1 });
+      const patient = member.add({ address: 'a:1', concurrency: 2_000 });
+      member.add({ address: 'a:1', perSecond: 80, patienceMs: 300 });
+      member.run(2_000);
+      member.isStalled = true;
+      member.run(3_000);
+      expect(patient.rejections.filter((ms) => ms < TIMEOUT_MS / 2)).toEqual([]);
+    });
+
+    it.each([
+      { connections: 50, patienceMs: 3_000, attempts: 1, servedMin: 10_000 },
+      // Short queues have no stale writes, and retries multiply the load, so these storms serve less.
+      { connections: 100, patienceMs: 3_000, attempts: 1, servedMin: 5_000 },
+      { connections: 50, patienceMs: 1_000, attempts: 5, servedMin: 1 },
+    ])('end a storm on many connections: %j', ({ connections, servedMin, ...client }) => {
+      const member = Object.assign(new ModelServer(), { capacity: 2 });
+      const clients = Array.from({ length: connections }, (_, i) =>
+        member.add({ address: `host${i}:1`, perSecond: 4_000 / connections, ...client }),
+      );
+      const served = (): number => clients.reduce((sum, one) => sum + completed(one), 0);
+      member.run(10_000);
+      member.run(10_000);
+      expect(served()).toBeGreaterThanOrEqual(servedMin);
+      for (const { options } of clients) options.perSecond = 900 / connections;
+      member.run(10_000);
+      member.run(5_000);
+      expect(served()).toBe(5 * 900);
+    });
+
     it('do not affect a burst that finishes in time', () => {
       const member = new ModelServer();
       member.capacity = 4;
