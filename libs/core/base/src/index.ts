@@ -32,6 +32,16 @@ export {
   totalDelayMs,
 } from './commit-delay.js';
 export { quorumOf } from './quorum.js';
+export { MemoryGauge } from './metrics/memory-gauge.js';
+export {
+  type Footprint,
+  type MemoryBudgetName,
+  type MemoryCapacity,
+  type MemoryUsage,
+  STATE_SHARE_MAX,
+  UNLIMITED_MEMORY,
+  memoryShare,
+} from './memory-capacity.js';
 export { Fifo } from './collections/fifo.js';
 export { DeadlineHeap, type HeapItem } from './collections/deadline-heap.js';
 export { DeadlineWheel, type Ticker } from './collections/deadline-wheel.js';

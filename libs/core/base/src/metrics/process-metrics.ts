@@ -23,6 +23,11 @@ export const PROCESS_METRICS = [
     version: null,
     commit: null,
   }),
+  gauge(
+    'conclave_memory_usage_ratio',
+    'How full a memory budget is. Growth is refused at 1. The labels name the kind of object that takes the most, and the client or prefix that holds the most of them.',
+    { budget: ['state', 'clients'], kind: null, owner: null },
+  ),
   gauge('go_info', 'Information about the Node.js runtime.', { version: null }),
   gauge('go_threads', 'Number of OS threads created.'),
   gauge('go_memstats_alloc_bytes', 'Number of bytes allocated and still in use.'),

@@ -59,6 +59,12 @@ export {
 } from './config/log-flags.js';
 export { CHECK_SETTINGS_VARIABLE, type ProcessLifecycle, earlyLogger } from './lifecycle.js';
 export { enableNativeCrc32c } from './native-crc32c.js';
+export {
+  type HardLimits,
+  gatewayCapacity,
+  hardLimits,
+  memberCapacity,
+} from './memory/memory-capacity.js';
 export { minimizeMemory } from './memory/minimize-memory.js';
 export { SMALL_LIMIT_BYTES, applyMemoryBudget } from './memory/apply-budget.js';
 export {
