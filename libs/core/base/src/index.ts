@@ -35,12 +35,19 @@ export { quorumOf } from './quorum.js';
 export { MemoryGauge } from './metrics/memory-gauge.js';
 export {
   type Footprint,
+  type LoadLimit,
+  type Tally,
+  MEMORY_WARNING_RATIO,
   type MemoryBudgetName,
   type MemoryCapacity,
   type MemoryUsage,
+  MAP_ENTRY_BYTES,
   STATE_SHARE_MAX,
+  STRING_BYTES,
+  TYPED_ARRAY,
   UNLIMITED_MEMORY,
   memoryShare,
+  residentBytes,
 } from './memory-capacity.js';
 export { Fifo } from './collections/fifo.js';
 export { DeadlineHeap, type HeapItem } from './collections/deadline-heap.js';

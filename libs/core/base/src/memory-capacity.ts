@@ -23,17 +23,35 @@ export interface Footprint {
   readonly nativeBytes: number;
 }
 
+/** A footprint that its owner updates. */
+export type Tally = { -readonly [Field in keyof Footprint]: number };
+
+/** What a typed array with its own buffer takes in addition to its contents. */
+export const TYPED_ARRAY: Footprint = { heapBytes: 190, nativeBytes: 110 };
+/** An entry of a large `Map` takes 28 bytes, and the table is between half full and full. */
+export const MAP_ENTRY_BYTES = 42;
+/** A string takes this much, and one byte for each character. It includes the average padding. */
+export const STRING_BYTES = 20;
+
 /** The heap grows by at least 30% between two full collections. */
 const HEAP_GROWTH = 1.3;
 
+/** Returns the memory that the objects take from the limit of the container. */
+export function residentBytes({ heapBytes, nativeBytes }: Footprint): number {
+  return HEAP_GROWTH * heapBytes + nativeBytes;
+}
+
 /** Returns the part of the capacity that the objects take, at the limit that they reach first. */
-export function memoryShare(capacity: MemoryCapacity, { heapBytes, nativeBytes }: Footprint): number {
-  const totalBytes = HEAP_GROWTH * heapBytes + nativeBytes;
-  return Math.max(heapBytes / capacity.heapBytes, totalBytes / capacity.totalBytes);
+export function memoryShare(capacity: MemoryCapacity, footprint: Footprint): number {
+  const heapShare = footprint.heapBytes / capacity.heapBytes;
+  return Math.max(heapShare, residentBytes(footprint) / capacity.totalBytes);
 }
 
 /** The replicated state may take this share. The rest is reserved for watches, streams and connections. */
 export const STATE_SHARE_MAX = 0.92;
+
+/** From this usage of a budget, logs, `doctor` and the shipped alert warn. */
+export const MEMORY_WARNING_RATIO = 0.75;
 
 /** A server's `state` is what its cluster stores, and `clients` are its watches, streams and connections. */
 export type MemoryBudgetName = 'state' | 'clients';
@@ -46,4 +64,14 @@ export interface MemoryUsage {
   readonly kind: string;
   /** The client address or key prefix that holds the most of that kind, or empty. */
   readonly owner: string;
+}
+
+/** Stops a member from loading a state that would end its process. */
+export interface LoadLimit {
+  /** Reports whether the process is about to run out of memory. */
+  isExceeded(loaded: Footprint): boolean;
+  /** Frees what the caller has discarded. */
+  collect(): void;
+  /** Returns an error message with the limits that a state of this size needs. */
+  describe(needed: Footprint): string;
 }

@@ -36,7 +36,7 @@ interface Job {
   phase: 'hash' | 'hashing' | 'walk';
   /** The last fetch that began before the reads allowed this compaction. */
   lastFetch?: number;
-  histories: Iterator<KeyHistory, void> | null;
+  histories: Iterator<KeyHistory | null, void> | null;
   /** A history that has more versions to drop than fitted into the last step. */
   unfinished: KeyHistory | null;
 }
@@ -131,10 +131,15 @@ export class Compactor {
     for (let left = options.compactionBatchRows; left > 0;) {
       const history = job.unfinished ?? job.histories.next().value;
       if (history === undefined) return this.#finish(job);
+      if (history === null) {
+        left--;
+        continue;
+      }
       const droppable = history.droppedBy(job.revision);
       const n = Math.min(droppable, left);
       this.#drop(history, n);
       job.unfinished = n < droppable ? history : null;
+      if (n === droppable) index.release(history);
       left -= Math.max(1, n);
     }
   }

@@ -14,6 +14,7 @@ import {
   type ByteString,
   type EngineOp,
   type EngineReader,
+  type Footprint,
   type Revision,
   assert,
   assertDefined,
@@ -22,7 +23,12 @@ import type { ImportVersion, RangeRequest, TxnRequest } from '@conclave/wire';
 import { type CompactionHash, Compactor } from './compactor.js';
 import { FORMAT, allRows, initialMeta, metaRow, putMeta } from './encoding/rows.js';
 import { FIRST_VERSION, type VersionPosition } from './key-index/key-index.js';
-import { IndexCheckpoint, IndexLoader, type LoadedIndex } from './key-index/stored-index.js';
+import {
+  IndexCheckpoint,
+  IndexLoader,
+  type LoadMonitor,
+  type LoadedIndex,
+} from './key-index/stored-index.js';
 import {
   type CopyPosition,
   type ReplayResult,
@@ -100,6 +106,10 @@ export class KvStore implements MvccStore {
     return this.#staged?.keyCount ?? this.#state.index.live;
   }
 
+  get footprint(): Footprint {
+    return this.#state.index.footprint;
+  }
+
   get usage(): UsageTracker {
     return this.#state.usage;
   }
@@ -138,9 +148,9 @@ export class KvStore implements MvccStore {
    * Rebuilds the key index from the engine and restarts waiting reads. It must be called before any
    * other method, even for an empty engine. `failure` describes invalid rows.
    */
-  load(done: (failure: string | null) => void): void {
+  load(done: (failure: string | null) => void, monitor?: LoadMonitor): void {
     assert(!this.#loaded, 'load: once, and again after reset');
-    new IndexLoader(this.#state, (failure, loaded) => {
+    const begin = (failure: string | null, loaded: LoadedIndex | null): void => {
       if (failure !== null || loaded === null) return done(failure);
       const { format, copying } = loaded;
       this.#checkpoint.reset(format === null ? EMPTY_INDEX : loaded);
@@ -153,7 +163,8 @@ export class KvStore implements MvccStore {
       if (format === null) for (const row of initialMeta()) overlay.addRow(row);
       else if (format !== FORMAT) overlay.addRow(putMeta('format', FORMAT));
       done(null);
-    }).start();
+    };
+    new IndexLoader(this.#state, begin, monitor).start();
   }
 
   /**

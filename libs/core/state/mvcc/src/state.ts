@@ -8,6 +8,7 @@ import {
   type Revision,
   type Scheduler,
   assert,
+  residentBytes,
 } from '@conclave/base';
 import { Slab } from './encoding/record.js';
 import { ChangedKeys } from './key-index/changed-keys.js';
@@ -58,8 +59,6 @@ export const KV_OPTIONS: KvOptions = Object.freeze({
 
 /** A waiting response holds up to `rangeSliceRows` rows outside the budget. */
 const RESPONSES_WAITING_MAX = 512;
-/** The estimated memory of one version in the key index. */
-const INDEX_VERSION_BYTES = 100;
 
 /** Returns the index leaves that a count may examine per event-loop iteration. */
 export function sliceLeaves(options: KvOptions): number {
@@ -117,8 +116,7 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreS
   const { engine, scheduler } = ports;
   const answersBytes = all.cacheBytesMax / 4;
   const index = new KeyIndex(all.smallIndexKeys);
-  const spareBytes = (): number =>
-    Math.max(0, all.spareBytes - INDEX_VERSION_BYTES * index.versions);
+  const spareBytes = (): number => Math.max(0, all.spareBytes - residentBytes(index.footprint));
   return {
     options: all,
     index,

@@ -88,6 +88,10 @@ export function packVersion(
   return packRecordFields(out, at, version);
 }
 
+export function isPackedTombstone(bytes: Uint8Array, at: number): boolean {
+  return ((bytes[at] as number) & HAS_TOMBSTONE) !== 0;
+}
+
 function packRecordFields(out: Uint8Array, at: number, { size, crc }: StoredVersion): number {
   at = writeVarint(out, at, size);
   for (let i = 0; i < CRC_BYTES; i++) out[at++] = crc >> (8 * i);

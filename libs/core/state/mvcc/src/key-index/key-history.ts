@@ -25,19 +25,34 @@
  * The newest entry is stored inline. `#older` holds four numbers for each earlier entry: main,
  * 2 * sub + (tombstone ? 1 : 0), and the record's checksum and size. Versions increase by one
  * within a generation, so the version and create revision are stored only for the oldest entry,
- * whose generation may be partly compacted. `#leases` is allocated only if an entry has a lease.
+ * whose generation may be partly compacted. `#leases` holds two numbers for each entry from the
+ * first that has a lease.
  *
  * Invariants: entries ascend by (main, sub). A generation starts with a tombstone only after a
  * compaction. `#starts` lists the entries that directly follow tombstones, in ascending order.
  */
-import { type ByteString, type Revision, assertLe } from '@conclave/base';
+import {
+  type ByteString,
+  MAP_ENTRY_BYTES,
+  type Revision,
+  STRING_BYTES,
+  type Tally,
+  assertLe,
+} from '@conclave/base';
 import type { StoredVersion, Version } from '../types.js';
+import { type NumberList, countList, numberAt, withRoom, withoutFirst } from './number-list.js';
 
 const pack = (sub: number, tombstone: boolean): number => sub * 2 + (tombstone ? 1 : 0);
 /** The packed value of an empty history. */
 const NONE = -1;
 /** The numbers per entry in `#older`. */
 const STRIDE = 4;
+/** The object, its key's header and its entry in the index's map. */
+const RESIDENT_BYTES = 120 + STRING_BYTES + MAP_ENTRY_BYTES;
+
+/** Scratch space that converts between a lease ID and two numbers. */
+const leaseId = new BigInt64Array(1);
+const leaseWords = new Int32Array(leaseId.buffer);
 
 /**
  * `etcdutl snapshot restore --bump-revision` stores an empty record at the new revision. etcd
@@ -46,17 +61,29 @@ const STRIDE = 4;
  */
 export const BUMP_MARKER_KEY: ByteString = '';
 
+/** Reports whether `next` can directly follow `last` in the history of `key`. */
+export function isSuccessor(key: ByteString, last: Predecessor, next: Version): boolean {
+  if (next.main < last.main || (next.main === last.main && next.sub <= last.sub)) return false;
+  if (key === BUMP_MARKER_KEY) return true;
+  return next.tombstone ? !last.tombstone : next.version === last.version + 1;
+}
+
+/** The version of a tombstone is 0. */
+type Predecessor = Pick<Version, 'main' | 'sub' | 'version' | 'tombstone'>;
+
 export class KeyHistory {
   readonly key: ByteString;
   #newestMain: Revision = 0;
   #newest = NONE;
   #newestCrc = 0;
   #newestSize = 0;
-  #older: number[] | null = null;
+  #older: NumberList | null = null;
   #firstCreate: Revision = 0;
   #firstVersion = 0;
-  #starts: number[] | null = null;
-  #leases: bigint[] | null = null;
+  /** Its positions include the `#cutCount` entries that were removed. */
+  #starts: NumberList | null = null;
+  #cutCount = 0;
+  #leases: NumberList | null = null;
 
   constructor(key: ByteString) {
     this.key = key;
@@ -93,7 +120,12 @@ export class KeyHistory {
   }
 
   leaseAt(i: number): bigint {
-    return this.#leases === null ? 0n : (this.#leases[i] as bigint);
+    const leases = this.#leases;
+    const at = leases === null ? -1 : leases.length - 2 * (this.length - i);
+    if (leases === null || at < 0) return 0n;
+    leaseWords[0] = numberAt(leases, at);
+    leaseWords[1] = numberAt(leases, at + 1);
+    return leaseId[0] as bigint;
   }
 
   /** Returns 0 for a tombstone. */
@@ -139,7 +171,7 @@ export class KeyHistory {
     let hi = last;
     while (lo < hi) {
       const mid = (lo + hi) >>> 1;
-      if ((older[STRIDE * mid] as number) <= revision) lo = mid + 1;
+      if (numberAt(older, STRIDE * mid) <= revision) lo = mid + 1;
       else hi = mid;
     }
     return lo - 1;
@@ -192,18 +224,21 @@ export class KeyHistory {
       this.#firstCreate = entry.create;
       this.#firstVersion = entry.version;
     } else {
-      if (!this.#isNext(entry, n)) return false;
-      if (!this.alive) this.#begin(n);
-      const before = this.#newestMain;
-      const packed = this.#newest;
-      if (this.#older === null) this.#older = [before, packed, this.#newestCrc, this.#newestSize];
-      else this.#older.push(before, packed, this.#newestCrc, this.#newestSize);
+      const last = {
+        main: this.#newestMain,
+        sub: this.subAt(n - 1),
+        version: this.versionAt(n - 1),
+        tombstone: !this.alive,
+      };
+      if (!isSuccessor(this.key, last, entry)) return false;
+      if (last.tombstone) this.#begin(n);
+      this.#retireNewest();
     }
     this.#newestMain = main;
     this.#newest = pack(sub, tombstone);
     this.#newestCrc = entry.crc;
     this.#newestSize = entry.size;
-    if (lease !== 0n || this.#leases !== null) this.#addLease(lease, n);
+    if (lease !== 0n || this.#leases !== null) this.#addLease(lease);
     return true;
   }
 
@@ -227,28 +262,25 @@ export class KeyHistory {
       this.#firstCreate = create;
       this.#firstVersion = version;
     }
-    this.#cutEntries(n);
-    this.#cutLeases(n);
-    if (this.#starts === null) return;
-    const starts: number[] = [];
-    for (const s of this.#starts) if (s > n) starts.push(s - n);
-    this.#starts = starts.length === 0 ? null : starts;
-  }
-
-  #cutEntries(n: number): void {
-    if (n === this.length) {
-      this.#older = null;
+    const { length } = this;
+    if (this.#older !== null) this.#older = withoutFirst(this.#older, STRIDE * n);
+    if (n === length) {
       this.#newestMain = 0;
       this.#newest = NONE;
-    } else if (this.#older !== null) {
-      this.#older = n === this.length - 1 ? null : this.#older.slice(STRIDE * n);
     }
+    const leases = this.#leases;
+    if (leases !== null)
+      this.#leases = withoutFirst(leases, Math.max(0, leases.length - 2 * (length - n)));
+    if (this.#starts !== null) this.#starts = withoutFirst(this.#starts, this.#startsUpTo(n));
+    this.#cutCount = this.#starts === null ? 0 : this.#cutCount + n;
   }
 
-  #cutLeases(n: number): void {
-    if (this.#leases === null) return;
-    const rest = this.#leases.slice(n);
-    this.#leases = rest.some((lease) => lease !== 0n) ? rest : null;
+  /** Adds the memory of a resident history to `total`, or subtracts it if `sign` is -1. */
+  count(total: Tally, sign: 1 | -1): void {
+    total.heapBytes += sign * (RESIDENT_BYTES + this.key.length);
+    countList(this.#older, total, sign);
+    countList(this.#starts, total, sign);
+    countList(this.#leases, total, sign);
   }
 
   #packedAt(i: number): number {
@@ -258,40 +290,57 @@ export class KeyHistory {
   #field(i: number, field: number, newest: number): number {
     const older = this.#older;
     const at = STRIDE * i;
-    return older === null || at === older.length ? newest : (older[at + field] as number);
+    return older === null || at === older.length ? newest : numberAt(older, at + field);
   }
 
-  #begin(at: number): void {
-    if (this.#starts === null) this.#starts = [at];
-    else this.#starts.push(at);
+  /** Copies the newest entry to `#older`. */
+  #retireNewest(): void {
+    if (this.#older === null) {
+      this.#older = [this.#newestMain, this.#newest, this.#newestCrc, this.#newestSize];
+      return;
+    }
+    const older = (this.#older = withRoom(this.#older, STRIDE));
+    older.push(this.#newestMain);
+    older.push(this.#newest);
+    older.push(this.#newestCrc);
+    older.push(this.#newestSize);
   }
 
-  #isNext({ main, sub, version, tombstone }: Version, n: number): boolean {
-    const before = this.#newestMain;
-    if (main < before || (main === before && sub <= this.subAt(n - 1))) return false;
-    if (this.key === BUMP_MARKER_KEY) return true;
-    if (tombstone) return this.alive;
-    return version === (this.alive ? this.versionAt(n - 1) + 1 : 1);
+  #begin(i: number): void {
+    if (this.#starts === null) this.#starts = [i + this.#cutCount];
+    else (this.#starts = withRoom(this.#starts, 1)).push(i + this.#cutCount);
   }
 
-  /** Appends the lease of entry `n`. Equal IDs share one bigint. */
-  #addLease(lease: bigint, n: number): void {
-    this.#leases ??= Array.from({ length: n }, () => 0n);
-    const last = n === 0 ? 0n : (this.#leases[n - 1] as bigint);
-    this.#leases.push(last === lease ? last : lease);
+  #addLease(lease: bigint): void {
+    leaseId[0] = lease;
+    const low = leaseWords[0] as number;
+    const high = leaseWords[1] as number;
+    if (this.#leases === null) {
+      this.#leases = [low, high];
+      return;
+    }
+    const leases = (this.#leases = withRoom(this.#leases, 2));
+    leases.push(low);
+    leases.push(high);
   }
 
   /** Returns the first entry of the generation that contains entry `i`. */
   #startOf(i: number): number {
+    const count = this.#startsUpTo(i);
+    return count === 0 ? 0 : numberAt(this.#starts as NumberList, count - 1) - this.#cutCount;
+  }
+
+  /** Counts the generations after the first that start at or before entry `i`. */
+  #startsUpTo(i: number): number {
     const starts = this.#starts;
     if (starts === null) return 0;
     let lo = 0;
     let hi = starts.length;
     while (lo < hi) {
       const mid = (lo + hi) >>> 1;
-      if ((starts[mid] as number) <= i) lo = mid + 1;
+      if (numberAt(starts, mid) <= i + this.#cutCount) lo = mid + 1;
       else hi = mid;
     }
-    return lo === 0 ? 0 : (starts[lo - 1] as number);
+    return lo;
   }
 }

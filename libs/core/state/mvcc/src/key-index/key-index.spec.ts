@@ -46,9 +46,10 @@ class Pair {
 
   compact(revision: number): void {
     this.compacted = revision;
-    const residents = this.index.residents();
-    for (let history = residents.next().value; history; history = residents.next().value) {
+    for (const history of this.index.residents(revision)) {
+      if (history === null) continue;
       this.index.cut(history, history.droppedBy(revision));
+      this.index.release(history);
     }
     for (const [key, versions] of this.model) {
       const retained = versions.filter(({ main, tombstone }, i) => {

@@ -1,19 +1,26 @@
 /**
  * The key index: an in-memory B+ tree that maps keys to their uncompacted versions.
  *
- * A key with one version is packed into its leaf (leaf.ts), and lookups return a temporary history
- * for it. A second version unpacks it into a resident `KeyHistory`, and compaction packs it again.
- * Resident histories are also in a hash map. It speeds up frequently written keys, and it lists the
- * only keys that a compaction has to visit, apart from packed keys that were deleted. Packing
+ * A key with few versions is packed into its leaf (leaf.ts), and lookups return a temporary history
+ * for it. More versions unpack it into a resident `KeyHistory`, and compaction packs it again.
+ * Resident histories are also in a hash map, which speeds up frequently written keys. Packing
  * costs time, so a small index does not pack.
  *
  * Callers must treat histories as read-only, and must not retain them across changes.
  */
-import { type ByteString, type Revision, assert, assertLe } from '@conclave/base';
+import {
+  type ByteString,
+  type Footprint,
+  type Revision,
+  type Tally,
+  assert,
+  assertLe,
+} from '@conclave/base';
 import type { PackedVersion } from '../encoding/packed-version.js';
 import type { StoredVersion } from '../types.js';
-import { KeyHistory } from './key-history.js';
-import { Leaf, RangeCount, isPackable } from './leaf.js';
+import { KeyHistory, isSuccessor } from './key-history.js';
+import { Leaf, isPackable } from './leaf.js';
+import { RangeCount } from './range-count.js';
 import { Branch, type TreeNode } from './tree-node.js';
 
 /** A position among all versions, which are ordered by key and then by revision. */
@@ -46,8 +53,9 @@ export type TombstoneFor = (live: KeyHistory | PackedVersion) => StoredVersion;
 export class KeyIndex {
   observer: IndexObserver | null = null;
   readonly #resident = new KeyMap();
-  readonly #residentMin: number;
-  #leaf = new Leaf('');
+  #residentMin: number;
+  #memory: Tally = { heapBytes: 0, nativeBytes: 0 };
+  #leaf = new Leaf('', this.#memory);
   #root = new Branch([this.#leaf]);
   #size = 0;
   #versions = 0;
@@ -81,6 +89,10 @@ export class KeyIndex {
     return this.#changes;
   }
 
+  get footprint(): Footprint {
+    return this.#memory;
+  }
+
   get(key: ByteString): KeyHistory | undefined {
     const resident = this.#resident.get(key);
     if (resident !== undefined) return resident;
@@ -93,20 +105,13 @@ export class KeyIndex {
    * existing versions. During a `walk`, it may be called only for the visited key.
    */
   add(key: ByteString, version: StoredVersion): boolean {
-    const history = this.#resident.get(key) ?? this.#unpack(key);
-    if (history === undefined) this.#insert(key, version);
-    else {
-      const change = (version.tombstone ? 0 : 1) - (history.alive ? 1 : 0);
-      if (!history.add(version)) return false;
-      if (change !== 0 || version.lease !== 0n) {
-        const leaf = this.#leafOf(key);
-        if (change !== 0) leaf.adjust(change, version.main);
-        leaf.mayHaveLeases ||= version.lease !== 0n;
-      }
-    }
+    const resident = this.#resident.get(key);
+    const isNew = resident === undefined && this.#search(key) < 0;
+    if (isNew) this.#insert(key, version);
+    else if (!this.#addNext(key, version, resident)) return false;
     this.#versions++;
     this.#changes++;
-    this.observer?.added(key, version, history);
+    this.observer?.added(key, version, isNew ? undefined : this.get(key));
     return true;
   }
 
@@ -116,9 +121,8 @@ export class KeyIndex {
    */
   append(version: PackedVersion): boolean {
     const leaf = this.#leaf;
-    if (!isPackable(version.keyEnd - version.keyStart, version) || !leaf.endsBefore(version)) {
-      return false;
-    }
+    if (version.tombstone || !isPackable(version.keyEnd - version.keyStart, 1)) return false;
+    if (!leaf.endsBefore(version)) return false;
     this.#insertSlot(leaf.slots.length, leaf.copy(version), version);
     this.#leaf = leaf.next ?? leaf;
     this.#versions++;
@@ -171,23 +175,20 @@ export class KeyIndex {
 
   /**
    * Iterates over the only histories that may have versions to `cut` for a compaction at
-   * `revision`, even as the index changes. It makes deleted packed keys resident as it goes.
+   * `revision`, even as the index changes. It makes packed keys resident as it goes, so the caller
+   * must `release` each history. It yields null after examining a leaf, so that the caller can pause.
    */
-  *residents(revision: Revision = Number.MAX_SAFE_INTEGER): Generator<KeyHistory, void, void> {
+  *residents(revision: Revision): Generator<KeyHistory | null, void, void> {
     for (let from: ByteString | null = ''; from !== null;) {
       let leaf = this.#leafOf(from);
-      while (!leaf.mayHavePackedDeletions && leaf.next !== null) leaf = leaf.next;
+      while (!leaf.mayHavePackedHistory && leaf.next !== null) leaf = leaf.next;
       from = leaf.next?.low ?? null;
-      const histories = leaf.unpackDeleted(revision);
-      for (const history of histories) this.#resident.set(history.key, history);
+      const histories = leaf.unpackCompacted(revision);
+      for (const history of histories) this.#addResident(history);
       yield* histories;
+      yield null;
     }
     yield* this.#resident.values();
-  }
-
-  /** Returns the history of `key` if it may have versions to `cut`. */
-  resident(key: ByteString): KeyHistory | undefined {
-    return this.#resident.get(key);
   }
 
   /** Removes the `n` oldest versions of a resident history. A live key must keep its newest. */
@@ -195,24 +196,38 @@ export class KeyIndex {
     if (n === 0) return;
     assertLe(n, history.length - (history.alive ? 1 : 0), 'cut: a live key keeps a version');
     this.observer?.cutting(history, n);
+    history.count(this.#memory, -1);
     history.cut(n);
+    history.count(this.#memory, 1);
     this.#versions -= n;
     this.#changes += n;
-    if (history.length > 1) return;
-    const { key } = history;
-    const only = history.length === 1 ? history.stored(0) : null;
-    const mayPack = this.#resident.size > this.#residentMin;
-    if (only !== null && !(mayPack && isPackable(key.length, only))) return;
-    this.#resident.delete(key);
-    const at = this.#search(key);
+    if (history.length > 0) return;
+    const at = this.#removeResident(history);
     const leaf = this.#leaf;
-    if (only !== null) leaf.slots[at] = leaf.pack(key, only);
-    else {
-      leaf.remove(at);
-      this.#size--;
-      this.#searched = null;
-      this.#leaf = leaf.previous ?? leaf;
-    }
+    leaf.remove(at);
+    this.#size--;
+    this.#searched = null;
+    this.#leaf = leaf.previous ?? leaf;
+  }
+
+  /** Packs a resident history if that is worthwhile. The caller must not use it afterward. */
+  release(history: KeyHistory): void {
+    const { key, length } = history;
+    if (length === 0 || this.#resident.size <= this.#residentMin) return;
+    if (!isPackable(key.length, length)) return;
+    const at = this.#removeResident(history);
+    const leaf = this.#leaf;
+    leaf.slots[at] = leaf.pack(key, history.stored(0));
+    for (let i = 1; i < length; i++) leaf.extend(at, history.stored(i));
+  }
+
+  /** Drops the versions of one key that a compaction at `revision` drops. */
+  compactKey(key: ByteString, revision: Revision): void {
+    const n = this.get(key)?.droppedBy(revision) ?? 0;
+    if (n === 0) return;
+    const history = this.#resident.get(key) ?? this.#unpack(key);
+    this.cut(history, n);
+    this.release(history);
   }
 
   /**
@@ -290,9 +305,16 @@ export class KeyIndex {
     }
   }
 
+  /** Clears an index that is only being measured. It then packs keys, as a large one does. */
+  discard(): void {
+    this.clear();
+    this.#residentMin = 0;
+  }
+
   clear(): void {
     this.#resident.clear();
-    this.#leaf = new Leaf('');
+    this.#memory = { heapBytes: 0, nativeBytes: 0 };
+    this.#leaf = new Leaf('', this.#memory);
     this.#root = new Branch([this.#leaf]);
     this.#size = 0;
     this.#versions = 0;
@@ -307,13 +329,14 @@ export class KeyIndex {
       const slot = leaf.slots[i] as number | KeyHistory;
       let tombstone: StoredVersion;
       if (typeof slot === 'number') {
-        if (slot < 0) continue;
-        tombstone = tombstoneFor(leaf.decode(slot));
-        leaf.deletePacked(i, tombstone);
+        const newest = leaf.newest(slot);
+        if (newest.tombstone) continue;
+        tombstone = tombstoneFor(slot >= 0 ? newest : leaf.history(i));
+        leaf.extend(i, tombstone);
       } else {
         if (!slot.alive) continue;
         tombstone = tombstoneFor(slot);
-        assert(slot.add(tombstone), 'a tombstone follows a live version');
+        assert(this.#addToResident(slot, tombstone), 'a tombstone follows a live version');
       }
       deleted++;
       main = tombstone.main;
@@ -326,25 +349,71 @@ export class KeyIndex {
     this.#changes += deleted;
   }
 
-  /** Makes a packed key resident. Returns undefined if the key is absent. */
-  #unpack(key: ByteString): KeyHistory | undefined {
+  /** Appends a version to a key that is in the index. */
+  #addNext(key: ByteString, version: StoredVersion, resident: KeyHistory | undefined): boolean {
+    let wasAlive: boolean;
+    if (resident === undefined && this.#staysPacked(key)) {
+      const newest = this.#leaf.newest(this.#leaf.slots[this.#at] as number);
+      if (!isSuccessor(key, newest, version)) return false;
+      wasAlive = !newest.tombstone;
+      this.#leaf.extend(this.#at, version);
+    } else {
+      const history = resident ?? this.#unpack(key);
+      wasAlive = history.alive;
+      if (!this.#addToResident(history, version)) return false;
+    }
+    const change = (version.tombstone ? 0 : 1) - (wasAlive ? 1 : 0);
+    if (change !== 0 || version.lease !== 0n) {
+      const leaf = this.#leafOf(key);
+      if (change !== 0) leaf.adjust(change, version.main);
+      leaf.mayHaveLeases ||= version.lease !== 0n;
+    }
+    return true;
+  }
+
+  /** Reports whether a packed key can take another version. It leaves the key's position in `#at`. */
+  #staysPacked(key: ByteString): boolean {
     const at = this.#search(key);
-    if (at < 0) return undefined;
-    const history = this.#leaf.unpack(at, key);
-    this.#resident.set(key, history);
+    const length = this.#leaf.lengthOf(this.#leaf.slots[at] as number);
+    return this.#resident.size >= this.#residentMin && isPackable(key.length, length + 1);
+  }
+
+  #addToResident(history: KeyHistory, version: StoredVersion): boolean {
+    history.count(this.#memory, -1);
+    const isAdded = history.add(version);
+    history.count(this.#memory, 1);
+    return isAdded;
+  }
+
+  /** Makes a packed key resident. */
+  #unpack(key: ByteString): KeyHistory {
+    const at = this.#search(key);
+    return this.#addResident(this.#leaf.unpack(at, key));
+  }
+
+  #addResident(history: KeyHistory): KeyHistory {
+    this.#resident.set(history.key, history);
+    history.count(this.#memory, 1);
     return history;
+  }
+
+  /** Returns the position of the history in `#leaf`, which the caller must change. */
+  #removeResident(history: KeyHistory): number {
+    this.#resident.delete(history.key);
+    history.count(this.#memory, -1);
+    return this.#search(history.key);
   }
 
   #insert(key: ByteString, version: StoredVersion): void {
     const at = ~this.#search(key);
     const leaf = this.#leaf;
     let slot: number | KeyHistory;
-    if (this.#resident.size >= this.#residentMin && isPackable(key.length, version)) {
+    if (this.#resident.size >= this.#residentMin && isPackable(key.length, 1)) {
       slot = leaf.pack(key, version);
     } else {
       slot = new KeyHistory(key);
       slot.add(version);
-      this.#resident.set(key, slot);
+      this.#addResident(slot);
     }
     this.#insertSlot(at, slot, version);
   }

@@ -1,35 +1,55 @@
 /**
  * A leaf of the key index: up to `KEYS_MAX` keys in ascending order.
  *
- * Most keys have a single version. Such a key is *packed*: its slot is the offset of its encoded
- * version in `#bytes`, which is outside the JavaScript heap and costs the garbage collector
- * nothing. The slot of any other key is a `KeyHistory`. New versions are appended to `#bytes`, and
- * unused ones are dropped when it is resized.
+ * Most keys have few versions. Such a key is *packed*: its versions are encoded in `#bytes`, which is
+ * outside the JavaScript heap and costs the garbage collector nothing. The slot of any other key is a
+ * `KeyHistory`. New versions are appended to `#bytes`, and unused ones are dropped when it is resized.
  *
- * A packed key that is deleted stays packed, because unpacking would cost ten times as
- * much. Its slot is then negative, and refers to its offset and its tombstone in `#deletions`.
+ * The slot of a packed key with one version is the offset of that version. Each later version is a *link*:
+ *
+ *     offset of the first version (3 LE)  offset of the previous link, or 0 (3 LE)  version without its key
+ *
+ * The slot is then `~offset` of the newest link.
  */
-import { type ByteString, EMPTY_BYTES, type Revision } from '@conclave/base';
+import {
+  type ByteString,
+  EMPTY_BYTES,
+  type Revision,
+  TYPED_ARRAY,
+  type Tally,
+} from '@conclave/base';
 import {
   PACKED_OVERHEAD_MAX,
   PackedVersion,
   comparePackedKey,
+  isPackedTombstone,
   packVersion,
 } from '../encoding/packed-version.js';
-import { bytesFieldSize } from '../encoding/record.js';
 import type { StoredVersion } from '../types.js';
 import { KeyHistory } from './key-history.js';
-import { type Branch, TreeNode } from './tree-node.js';
+import { TreeNode } from './tree-node.js';
 
 const KEYS_MAX = 128;
 /** Longer keys are not packed, which bounds the time that resizing a leaf takes. */
 const PACKED_KEY_MAX = 1_024;
-const GROWTH = 1.5;
+/** Each lookup decodes all versions of a packed key. A tombstone may exceed this. */
+const PACKED_VERSIONS_MAX = 8;
+const OFFSET_BYTES = 3;
+const LINK_BYTES = 2 * OFFSET_BYTES;
+/** A full buffer grows by this part of its contents. */
+const GROWTH = 1 / 4;
+/** The object, its slots, its lowest key and its part of the branches. */
+const LEAF_HEAP_BYTES = 1_500 + TYPED_ARRAY.heapBytes;
 
 const decoded = new PackedVersion();
+/** Holds the packed keys of any leaf while it is rewritten. */
+const scratch = new Uint8Array(
+  (KEYS_MAX + 1) *
+    (PACKED_KEY_MAX + (PACKED_VERSIONS_MAX + 1) * (LINK_BYTES + PACKED_OVERHEAD_MAX)),
+);
 
-export function isPackable(keyLength: number, version: StoredVersion): boolean {
-  return !version.tombstone && keyLength <= PACKED_KEY_MAX;
+export function isPackable(keyLength: number, versions: number): boolean {
+  return keyLength <= PACKED_KEY_MAX && versions <= PACKED_VERSIONS_MAX;
 }
 
 export class Leaf extends TreeNode {
@@ -38,14 +58,22 @@ export class Leaf extends TreeNode {
   next: Leaf | null = null;
   /** False if no key in this leaf has ever had a lease. */
   mayHaveLeases = false;
+  /** False if no packed key has a link or a tombstone, so a compaction can skip the leaf. */
+  mayHavePackedHistory = false;
+  /** The memory of all leaves of the index. */
+  readonly #memory: Tally;
   #bytes: Uint8Array = EMPTY_BYTES;
   #end = 0;
-  /** For a negative slot s, at `~s`: the offset, and the tombstone's main, sub and checksum. */
-  #deletions: number[] | null = null;
   /** The bytes before `#end` that no slot refers to. */
   #unused = 0;
   /** The length of the prefix that all keys in this leaf's range share. */
   #prefixLength = 0;
+
+  constructor(low: ByteString, memory: Tally) {
+    super(low);
+    this.#memory = memory;
+    this.#count(1);
+  }
 
   /**
    * Returns the position of `key`, which must be from `low` to the next leaf's `low`. If it is
@@ -74,62 +102,78 @@ export class Leaf extends TreeNode {
     return i < 0 ? ~i : i;
   }
 
-  /** Decodes a packed slot's put. The result is valid until the next call on any leaf. */
+  /** Decodes the first version of a packed key. The result is valid until the next call on any leaf. */
   decode(slot: number): PackedVersion {
     decoded.read(this.#bytes, this.#offsetOf(slot));
     return decoded;
   }
 
+  /** Like `decode`, for the newest version. It has no key unless it is the first. */
+  newest(slot: number): PackedVersion {
+    decoded.read(this.#bytes, slot >= 0 ? slot : ~slot + LINK_BYTES);
+    return decoded;
+  }
+
+  /** Returns the number of versions of a packed key. */
+  lengthOf(slot: number): number {
+    let length = 1;
+    for (let at = slot; at < 0; at = this.#before(at)) length++;
+    return length;
+  }
+
   /** Returns the history at `i`, or a copy if the key is packed. `key` saves decoding the key. */
   history(i: number, key?: ByteString): KeyHistory {
     const slot = this.slots[i] as number | KeyHistory;
-    if (typeof slot !== 'number') return slot;
-    const version = this.decode(slot);
-    const history = new KeyHistory(key ?? version.key);
-    history.add(version);
-    if (slot < 0) history.add(this.#tombstoneOf(slot, history.key));
-    return history;
+    return typeof slot === 'number' ? this.#historyOf(slot, key) : slot;
   }
 
-  /** Adds a tombstone to the live packed key at `i`. The caller adjusts the counts. */
-  deletePacked(i: number, { main, sub, crc }: StoredVersion): void {
-    const deletions = (this.#deletions ??= []);
-    const offset = this.slots[i] as number;
-    this.slots[i] = ~deletions.length;
-    deletions.push(offset, main, sub, crc);
+  /** Adds a version to the packed key at `i`. The caller validates it and adjusts the counts. */
+  extend(i: number, version: StoredVersion): void {
+    const at = this.#reserve(LINK_BYTES + PACKED_OVERHEAD_MAX);
+    const slot = this.slots[i] as number;
+    this.slots[i] = writeLink(this.#bytes, at, this.#offsetOf(slot), slot);
+    this.#end = packVersion(this.#bytes, at + LINK_BYTES, '', version);
+    this.mayHavePackedHistory = true;
   }
 
-  /** Unpacks the packed keys that were deleted at or before `revision`. */
-  unpackDeleted(revision: Revision): KeyHistory[] {
+  /** Unpacks the keys of which a compaction at `revision` may drop versions. */
+  unpackCompacted(revision: Revision): KeyHistory[] {
     const histories: KeyHistory[] = [];
-    for (let i = 0; this.#deletions !== null && i < this.slots.length; i++) {
-      const slot = this.slots[i];
-      if (typeof slot !== 'number' || this.#deletedAt(slot) > revision) continue;
-      histories.push(this.#replaceByHistory(i));
+    this.mayHavePackedHistory = false;
+    for (let i = 0; i < this.slots.length; i++) {
+      let slot = this.slots[i];
+      if (typeof slot !== 'number' || (slot >= 0 && !isPackedTombstone(this.#bytes, slot)))
+        continue;
+      // Only a tombstone, or a version that has a successor, can be dropped.
+      while (slot < 0 && this.#before(slot) < 0) slot = this.#before(slot);
+      if (isPackedTombstone(this.#bytes, this.#offsetOf(slot))) slot = this.#offsetOf(slot);
+      if (this.newest(slot).main <= revision) histories.push(this.#replaceByHistory(i));
+      else this.mayHavePackedHistory = true;
     }
-    if (histories.length > 0) this.#rewrite(this, this.#end - this.#unused);
+    if (histories.length > 0) this.#rewrite(this, 0);
     return histories;
-  }
-
-  get mayHavePackedDeletions(): boolean {
-    return this.#deletions !== null;
   }
 
   /** Counts the keys at positions [from, to) that exist at `revision`. */
   count(from: number, to: number, revision: Revision): number {
     let count = 0;
     for (let i = from; i < to; i++) {
-      const slot = this.slots[i] as number | KeyHistory;
-      if (typeof slot !== 'number') count += slot.aliveAt(revision) >= 0 ? 1 : 0;
-      else if (this.#deletedAt(slot) > revision && this.decode(slot).main <= revision) count++;
+      let slot = this.slots[i] as number | KeyHistory;
+      if (typeof slot !== 'number') {
+        count += slot.aliveAt(revision) >= 0 ? 1 : 0;
+        continue;
+      }
+      while (this.newest(slot).main > revision && slot < 0) slot = this.#before(slot);
+      if (decoded.main <= revision && !decoded.tombstone) count++;
     }
     return count;
   }
 
-  /** Stores a version, and returns the value for its slot. */
+  /** Stores the first version of a key, and returns the value for its slot. */
   pack(key: ByteString, version: StoredVersion): number {
     const slot = this.#reserve(PACKED_OVERHEAD_MAX + key.length);
     this.#end = packVersion(this.#bytes, slot, key, version);
+    this.mayHavePackedHistory ||= version.tombstone;
     return slot;
   }
 
@@ -151,7 +195,7 @@ export class Leaf extends TreeNode {
   /** Replaces the packed key at `i` with a history, and returns that. */
   unpack(i: number, key: ByteString): KeyHistory {
     const history = this.#replaceByHistory(i, key);
-    if (this.#unused > this.#bytes.length / 2) this.#rewrite(this, this.#end - this.#unused);
+    if (this.#unused > this.#bytes.length * GROWTH) this.#rewrite(this, 0);
     return history;
   }
 
@@ -161,46 +205,57 @@ export class Leaf extends TreeNode {
     if (isAppended) this.slots.push(slot);
     else this.slots.splice(i, 0, slot);
     // Ascending keys leave full leaves behind.
-    if (this.slots.length > KEYS_MAX) this.#split(isAppended ? KEYS_MAX : KEYS_MAX >> 1);
+    if (this.slots.length > KEYS_MAX) this.#split(isAppended);
   }
 
   /** Removes an empty history. An empty leaf leaves the tree, unless it is the first. */
   remove(i: number): void {
     this.slots.splice(i, 1);
     if (this.slots.length > 0 || this.previous === null) return;
+    this.#count(-1);
     this.previous.#link(this.next);
     this.parent?.remove(this);
   }
 
+  #count(sign: 1 | -1): void {
+    this.#memory.heapBytes += sign * LEAF_HEAP_BYTES;
+    this.#memory.nativeBytes += sign * (TYPED_ARRAY.nativeBytes + this.#bytes.length);
+  }
+
+  #historyOf(slot: number, key: ByteString | undefined): KeyHistory {
+    let history = slot < 0 ? this.#historyOf(this.#before(slot), key) : null;
+    const version = this.newest(slot);
+    history ??= new KeyHistory(key ?? version.key);
+    history.add(version);
+    return history;
+  }
+
   #replaceByHistory(i: number, key?: ByteString): KeyHistory {
     const history = this.history(i, key);
-    this.#unused += decoded.at - decoded.start;
+    for (let slot = this.slots[i] as number; ; slot = this.#before(slot)) {
+      this.#unused += this.newest(slot).at - (slot < 0 ? ~slot : slot);
+      if (slot >= 0) break;
+    }
     this.slots[i] = history;
     return history;
   }
 
   #offsetOf(slot: number): number {
-    return slot >= 0 ? slot : ((this.#deletions as number[])[~slot] as number);
+    return slot >= 0 ? slot : readOffset(this.#bytes, ~slot);
   }
 
-  /** Returns Infinity if the packed key is live. */
-  #deletedAt(slot: number): Revision {
-    return slot >= 0 ? Infinity : ((this.#deletions as number[])[~slot + 1] as number);
-  }
-
-  #tombstoneOf(slot: number, key: ByteString): StoredVersion {
-    const deletions = this.#deletions as number[];
-    const main = deletions[~slot + 1] as number;
-    const sub = deletions[~slot + 2] as number;
-    const crc = deletions[~slot + 3] as number;
-    const size = bytesFieldSize(key.length);
-    return { main, sub, create: 0, version: 0, lease: 0n, tombstone: true, crc, size };
+  /** Returns the slot that a packed key had before its newest link was added. */
+  #before(slot: number): number {
+    const link = readOffset(this.#bytes, ~slot + OFFSET_BYTES);
+    return link === 0 ? this.#offsetOf(slot) : ~link;
   }
 
   /** Makes space for `needed` more bytes, and returns their offset. */
   #reserve(needed: number): number {
     if (this.#end + needed > this.#bytes.length) {
-      this.#rewrite(this, (this.#end - this.#unused + needed) * GROWTH);
+      const spareBytes = needed + (this.#end - this.#unused) * GROWTH;
+      if (this.#unused === 0) this.#replaceBytes(this.#bytes, this.#end, spareBytes);
+      else this.#rewrite(this, spareBytes);
     }
     return this.#end;
   }
@@ -216,84 +271,66 @@ export class Leaf extends TreeNode {
     }
   }
 
-  #split(at: number): void {
-    const upper = new Leaf(this.history(at).key);
+  #split(isAppended: boolean): void {
+    const at = isAppended ? KEYS_MAX : KEYS_MAX >> 1;
+    const upper = new Leaf(this.history(at).key, this.#memory);
     upper.slots = this.slots.splice(at);
     upper.mayHaveLeases = this.mayHaveLeases;
-    const used = this.#end - this.#unused;
-    upper.#rewrite(this, used + 2 * PACKED_OVERHEAD_MAX);
+    upper.mayHavePackedHistory = this.mayHavePackedHistory;
+    // After an appended key, the next leaf probably becomes as large as this one.
+    upper.#rewrite(this, isAppended ? this.#end - this.#unused : 0);
     this.#unused += upper.#end;
+    const spareBytes = this.#bytes.length - this.#end + this.#unused;
+    if (spareBytes > (this.#bytes.length * GROWTH) / 2) this.#rewrite(this, 0);
     upper.#link(this.next);
     this.#link(upper);
     this.addSibling(upper, upper.count(0, upper.slots.length, Number.MAX_SAFE_INTEGER));
   }
 
   /** Copies the packed keys from `source` to a new buffer. */
-  #rewrite(source: Leaf, capacity: number): void {
-    const bytes = capacity === 0 ? EMPTY_BYTES : new Uint8Array(Math.ceil(capacity));
+  #rewrite(source: Leaf, spareBytes: number): void {
     const { slots } = this;
-    let deletions: number[] | null = null;
     let end = 0;
+    const copy = (slot: number, first: number): number => {
+      if (slot >= 0) {
+        end = source.newest(slot).copyTo(scratch, first);
+        return first;
+      }
+      const before = copy(source.#before(slot), first);
+      const copied = writeLink(scratch, end, first, before);
+      end = source.newest(slot).copyTo(scratch, end + LINK_BYTES);
+      return copied;
+    };
     for (let i = 0; i < slots.length; i++) {
       const slot = slots[i];
-      if (typeof slot !== 'number') continue;
-      if (slot >= 0) slots[i] = end;
-      else {
-        slots[i] = ~(deletions ??= []).length;
-        deletions.push(end, ...(source.#deletions as number[]).slice(~slot + 1, ~slot + 4));
-      }
-      end = source.decode(slot).copyTo(bytes, end);
+      if (typeof slot === 'number') slots[i] = copy(slot, end);
     }
-    this.#deletions = deletions;
+    this.#replaceBytes(scratch, end, spareBytes);
+  }
+
+  #replaceBytes(source: Uint8Array, end: number, spareBytes: number): void {
+    const capacity = Math.ceil(end + spareBytes);
+    const bytes = capacity === 0 ? EMPTY_BYTES : new Uint8Array(capacity);
+    if (end > 0) bytes.set(source.subarray(0, end));
+    this.#memory.nativeBytes += capacity - this.#bytes.length;
     this.#bytes = bytes;
     this.#end = end;
     this.#unused = 0;
   }
 }
 
-/** Counts the keys in a range at a revision, using the counts in the tree (tree-node.ts). */
-export class RangeCount {
-  count = 0;
-  /** The first key that was not counted because of the limit on leaves, or null. */
-  next: ByteString | null = null;
-  readonly #revision: Revision;
-  #leavesLeft: number;
-
-  /** At most `leavesMax` leaves are examined key by key. It must be at least 1. */
-  constructor(revision: Revision, leavesMax: number) {
-    this.#revision = revision;
-    this.#leavesLeft = leavesMax;
+/** Writes the offsets of a link at `at`, and returns the new slot. `before` is the key's old slot. */
+function writeLink(bytes: Uint8Array, at: number, first: number, before: number): number {
+  const previous = before < 0 ? ~before : 0;
+  for (let i = 0; i < OFFSET_BYTES; i++) {
+    bytes[at + i] = first >> (8 * i);
+    bytes[at + OFFSET_BYTES + i] = previous >> (8 * i);
   }
+  return ~at;
+}
 
-  /** Adds the keys of `node` in [from, end). A null bound lies outside the node. */
-  add(node: TreeNode, from: ByteString | null, end: ByteString | null): void {
-    const isWhole = from === null && end === null;
-    const known = isWhole ? node.knownCount(this.#revision) : -1;
-    if (known >= 0) {
-      this.count += known;
-      return;
-    }
-    const before = this.count;
-    if (node instanceof Leaf) this.#addLeaf(node, from, end);
-    else this.#addChildren(node as Branch, from, end);
-    if (isWhole && this.next === null) node.cacheCount(this.#revision, this.count - before);
-  }
-
-  #addLeaf(leaf: Leaf, from: ByteString | null, end: ByteString | null): void {
-    if (this.#leavesLeft-- === 0) {
-      this.next = leaf.low;
-      return;
-    }
-    const first = from === null ? 0 : leaf.lowerBound(from);
-    const last = end === null ? leaf.slots.length : leaf.lowerBound(end);
-    this.count += leaf.count(first, last, this.#revision);
-  }
-
-  #addChildren(branch: Branch, from: ByteString | null, end: ByteString | null): void {
-    const first = from === null ? 0 : branch.childOf(from);
-    const last = end === null ? branch.children.length - 1 : branch.childOf(end);
-    for (let i = first; i <= last && this.next === null; i++) {
-      this.add(branch.children[i] as TreeNode, i === first ? from : null, i === last ? end : null);
-    }
-  }
+function readOffset(bytes: Uint8Array, at: number): number {
+  return (
+    (bytes[at] as number) | ((bytes[at + 1] as number) << 8) | ((bytes[at + 2] as number) << 16)
+  );
 }

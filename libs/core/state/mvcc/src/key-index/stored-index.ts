@@ -189,8 +189,18 @@ type Steps<Result = void> = Generator<'slice' | 'scan', Result, void>;
 /** Processes one row. Returns false to end the scan after it. */
 type RowVisitor = (row: EngineRow) => Steps<boolean>;
 
+/** Lets the caller end a load that does not fit into memory. */
+export interface LoadMonitor {
+  /** Called after each slice. If it returns true, the versions so far are discarded. */
+  isFull(): boolean;
+  discarded(): void;
+  /** Called at the end. It must return a message if any versions were discarded. */
+  failure(): string | null;
+}
+
 export class IndexLoader {
   readonly #state: StoreState;
+  readonly #monitor: LoadMonitor | undefined;
   readonly #done: (failure: string | null, loaded: LoadedIndex | null) => void;
   readonly #epoch: number;
   readonly #sorter = new VersionSorter();
@@ -206,8 +216,10 @@ export class IndexLoader {
   constructor(
     state: StoreState,
     done: (failure: string | null, loaded: LoadedIndex | null) => void,
+    monitor?: LoadMonitor,
   ) {
     this.#state = state;
+    this.#monitor = monitor;
     this.#done = done;
     this.#epoch = state.records.epoch;
   }
@@ -243,6 +255,7 @@ export class IndexLoader {
     if (format === null && index.changes > 0) {
       this.#error ??= 'state: the store has rows but no format version';
     }
+    this.#error ??= this.#monitor?.failure() ?? null;
     if (this.#error !== null) return this.#done(this.#error, null);
     const changes = checkpoint === null ? 0 : index.changes - this.#saved;
     this.#done(null, { ...meta, revision: this.#revision, changes });
@@ -359,8 +372,7 @@ export class IndexLoader {
     }
     if (main > this.#revision) this.#revision = main;
     // Index rows may list versions that a finished compaction has already deleted.
-    const history = main <= this.#finished ? index.resident(key) : undefined;
-    if (history !== undefined) index.cut(history, history.droppedBy(this.#finished));
+    if (main <= this.#finished) index.compactKey(key, this.#finished);
   }
 
   /** Counts one version. */
@@ -368,6 +380,10 @@ export class IndexLoader {
     const versionsMax = SLICE_FACTOR * this.#state.options.compactionBatchRows;
     if (++this.#sliceVersions < versionsMax) return false;
     this.#sliceVersions = 0;
+    if (this.#monitor?.isFull() === true) {
+      this.#state.index.discard();
+      this.#monitor.discarded();
+    }
     return true;
   }
 }

@@ -39,6 +39,17 @@ class Column {
   get(at: number): number {
     return this.bits === 0 ? 0 : (this.values[at] as number);
   }
+
+  grow(capacity: number): void {
+    const values = new Uint32Array(capacity);
+    if (this.bits !== 0) values.set(this.values);
+    this.values = values;
+  }
+
+  clear(): void {
+    if (this.bits !== 0) this.values.fill(0);
+    this.bits = 0;
+  }
 }
 
 export class ChecksumTable {
@@ -48,9 +59,10 @@ export class ChecksumTable {
   /** 2 * size + (tombstone ? 1 : 0). */
   readonly #sizes: Column;
   /** The position of each version after the current pass. */
-  readonly #targets: Uint32Array;
+  #targets: Uint32Array;
   #spare: Uint32Array;
   #length = 0;
+  #hash = SEED;
 
   constructor(capacity: number) {
     const column = (): Column => new Column(capacity);
@@ -63,6 +75,7 @@ export class ChecksumTable {
 
   add({ main, sub, crc, size, tombstone }: StoredVersion): void {
     const at = this.#length++;
+    if (at === this.#targets.length) this.#grow(2 * at + 1);
     const revision = this.#revision;
     revision[0].set(at, sub | 0);
     revision[1].set(at, Math.floor(sub / WORD));
@@ -72,16 +85,30 @@ export class ChecksumTable {
     this.#sizes.set(at, 2 * size + (tombstone ? 1 : 0));
   }
 
-  /** Returns the hash. It yields after about as much work as hashing `slice` versions. */
+  /**
+   * Returns the hash of all versions so far, and empties the table for later ones. It yields after about
+   * as much work as hashing `slice` versions.
+   */
   *hash(slice: number): Steps<number> {
     for (const column of this.#revision) {
       for (let shift = 0; shift < WORD_BITS && column.bits >>> shift !== 0; shift += DIGIT_BITS) {
         yield* this.#sort(column.values, shift, slice / SORT_COST);
       }
     }
-    let hash = SEED;
-    yield* this.#inSlices(slice, (from, to) => (hash = this.#extend(hash, from, to)));
-    return hash;
+    yield* this.#inSlices(slice, (from, to) => (this.#hash = this.#extend(this.#hash, from, to)));
+    for (const column of this.#columns) column.clear();
+    this.#length = 0;
+    return this.#hash;
+  }
+
+  get #columns(): Column[] {
+    return [...this.#revision, this.#crcs, this.#sizes];
+  }
+
+  #grow(capacity: number): void {
+    for (const column of this.#columns) column.grow(capacity);
+    this.#targets = new Uint32Array(capacity);
+    this.#spare = new Uint32Array(capacity);
   }
 
   #extend(previous: number, from: number, to: number): number {
@@ -110,7 +137,7 @@ export class ChecksumTable {
     yield* this.#inSlices(slice, (from, to) => {
       for (let at = from; at < to; at++) targets[at] = (starts[digit(at)] as number)++;
     });
-    for (const column of [...this.#revision, this.#crcs, this.#sizes]) {
+    for (const column of this.#columns) {
       if (column.bits === 0) continue;
       const [values, sorted] = [column.values, this.#spare];
       yield* this.#inSlices(slice, (from, to) => {

@@ -9,6 +9,9 @@
  * The hash therefore does not depend on the progress of physical compaction. No record is read:
  * the checksum of a concatenation follows from the checksums and sizes of its parts, which the key
  * index holds. `scrubSlice` verifies the stored records against the same checksums.
+ *
+ * Sorting all versions at once would take more memory than the index. A large index is therefore
+ * scanned several times, each time for the next range of revisions.
  */
 import { type ByteString, type Revision, crc32c, fatalCauseOf } from '@conclave/base';
 import { versionRow } from '../encoding/rows.js';
@@ -21,8 +24,27 @@ import { ChecksumTable } from './checksum-table.js';
 
 /** One event-loop iteration processes this many times `rangeSliceRows` versions. */
 const SLICE_FACTOR = 8;
+/** Skipping a version takes about this part of the time of collecting it. */
+const SKIP_COST = 1 / 4;
+/** A pass collects at least this many times `rangeSliceRows` versions, which take 6 MiB. */
+const PASS_FACTOR = 256;
+/** With this many passes, the table takes about 3 bytes for each version in the index. */
+const PASSES_MAX = 8;
+/** With this many samples for each, the passes differ in size by a few percent. */
+const SAMPLES_PER_PASS = 256;
+const TABLE_HEADROOM = 1.2;
+const GOLDEN_RATIO = 0.618_033_988_75;
 
-/** Runs one computation at a time, because each needs memory for all versions. */
+interface Position {
+  readonly main: Revision;
+  readonly sub: number;
+}
+
+const compare = (a: Position, main: Revision, sub: number): number => a.main - main || a.sub - sub;
+const START: Position = { main: 0, sub: 0 };
+const END: Position = { main: Infinity, sub: 0 };
+
+/** Runs one computation at a time, because each needs a large table. */
 export class HashQueue {
   readonly #state: StoreState;
   readonly #reads: HashRead[] = [];
@@ -81,27 +103,58 @@ function* hashSteps(
     counted = index.count(counted.next, null, revision, sliceLeaves(options));
   }
   const liveAt = counted.count > 0 ? revision : compactRevision;
-  const table = new ChecksumTable(index.versions);
-  let visited = 0;
-  /** `until` is the revision of the key's next version. */
-  const visit = (version: StoredVersion, until: Revision): boolean => {
-    const { main } = version;
-    const isIncluded = main > compactRevision || (!version.tombstone && until > liveAt);
-    if (main <= revision && isIncluded) table.add(version);
-    return ++visited % slice !== 0;
-  };
-  let position: VersionPosition | null = FIRST_VERSION;
-  while (position !== null) {
-    position = index.scan(position, {
-      packed: (version) => visit(version, Number.MAX_SAFE_INTEGER),
-      resident(history, i) {
-        const until = i + 1 < history.length ? history.mainAt(i + 1) : Number.MAX_SAFE_INTEGER;
-        return visit(history.stored(i), until);
-      },
-    });
-    if (position !== null) yield;
+  /** Visits the included versions of [lo, hi). */
+  function* scan(
+    lo: Position,
+    hi: Position,
+    add: (version: StoredVersion) => void,
+  ): Generator<void> {
+    let work = 0;
+    /** `until` is the revision of the key's next version. */
+    const collect = (version: StoredVersion, until: Revision): void => {
+      const { main } = version;
+      const isIncluded = main > compactRevision || (!version.tombstone && until > liveAt);
+      if (main <= revision && isIncluded) add(version);
+      work += 1 - SKIP_COST;
+    };
+    const isInRange = (main: Revision, sub: number): boolean =>
+      compare(lo, main, sub) <= 0 && compare(hi, main, sub) > 0;
+    for (let position: VersionPosition | null = FIRST_VERSION; position !== null; work = 0) {
+      position = index.scan(position, {
+        packed(version) {
+          if (isInRange(version.main, version.sub)) collect(version, Infinity);
+          return (work += SKIP_COST) < slice;
+        },
+        resident(history, i) {
+          if (isInRange(history.mainAt(i), history.subAt(i)))
+            collect(history.stored(i), i + 1 < history.length ? history.mainAt(i + 1) : Infinity);
+          return (work += SKIP_COST) < slice;
+        },
+      });
+      if (position !== null) yield;
+    }
   }
-  return yield* table.hash(slice);
+  const { versions } = index;
+  const passes = Math.min(PASSES_MAX, Math.ceil(versions / (PASS_FACTOR * options.rangeSliceRows)));
+  const samples: Position[] = [];
+  if (passes > 1) {
+    const share = (passes * SAMPLES_PER_PASS) / versions;
+    let phase = 0;
+    yield* scan(START, END, ({ main, sub }) => {
+      // An irrational step cannot coincide with the number of versions that each key has.
+      phase = (phase + GOLDEN_RATIO) % 1;
+      if (phase < share) samples.push({ main, sub });
+    });
+    samples.sort((a, b) => compare(a, b.main, b.sub));
+  }
+  const table = new ChecksumTable(passes > 1 ? (TABLE_HEADROOM * versions) / passes : versions);
+  for (let lo = START, at = SAMPLES_PER_PASS; ; at += SAMPLES_PER_PASS) {
+    const hi = samples[at] ?? END;
+    yield* scan(lo, hi, (version) => table.add(version));
+    const hash = yield* table.hash(slice);
+    if (hi === END) return hash;
+    lo = hi;
+  }
 }
 
 // Verifies stored records against the checksums in the key index, one slice at a time.

@@ -35,6 +35,10 @@ export class IndexReader {
     return this.#state.index.size;
   }
 
+  get versions(): number {
+    return this.#state.index.versions;
+  }
+
   /** Returns the revision at which to read, or the reason why it is unreadable. 0 means the current one. */
   resolve(requested: Revision): Revision | MvccErrorCode {
     return readRevision(this.#state, requested);
