@@ -10,7 +10,7 @@ import {
   openMember,
 } from '@conclave/member';
 import { readDirectory, findDamagedFiles, salvageDirectory } from '@conclave/storage/inspect';
-import { SYSTEM_SCHEDULER } from '@conclave/process';
+import { loadLimit, SYSTEM_SCHEDULER } from '@conclave/process';
 import {
   MemberDirectory,
   MixedDirectory,
@@ -180,6 +180,7 @@ export class DataDirectory implements StartupDisk {
       scheduler: SYSTEM_SCHEDULER,
       fatal: hooks.fatal,
       v2: this.#features.newV2State?.(),
+      loadLimit: loadLimit(),
     };
     return asPromise((done) =>
       openMember(home, bootstrap, options, ports, (failure, member) =>

@@ -65,6 +65,7 @@ export {
   hardLimits,
   memberCapacity,
 } from './memory/memory-capacity.js';
+export { loadLimit } from './memory/load-limit.js';
 export { minimizeMemory } from './memory/minimize-memory.js';
 export { SMALL_LIMIT_BYTES, applyMemoryBudget } from './memory/apply-budget.js';
 export {

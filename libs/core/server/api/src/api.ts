@@ -95,6 +95,8 @@ export class Api implements CallHandler {
   poll(): void {
     this.context.tokenSync.poll();
     this.context.schedulers.poll();
+    this.context.memory.poll(this.context.nowMs);
+    this.context.space.poll();
   }
 
   #startStream(Stream: StreamingCallClass, scope: CallScope, call: ServerCall): ServerCallEvents {

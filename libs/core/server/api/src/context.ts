@@ -20,24 +20,16 @@ import {
   type ReadRound,
   type ReplicaErrorCode,
   type ReplicaView,
-  memberProposal,
 } from '@conclave/replica';
-import {
-  EtcdError,
-  AlarmAction,
-  AlarmRequest,
-  AlarmType,
-  RequestField,
-  describeRequest,
-  LockQueues,
-  QueueKeys,
-} from '@conclave/wire';
+import { describeRequest, LockQueues, QueueKeys } from '@conclave/wire';
 import { Access } from './auth/access.js';
 import { Durations } from './call/durations.js';
 import { HeaderEncoder } from './call/header-encoder.js';
 import { appliedErrorOf } from './error-table.js';
 import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.js';
 import { QuotaAdmission } from './quota/quota-admission.js';
+import { SpaceGuard } from './quota/space-guard.js';
+import { StateMemory } from './quota/state-memory.js';
 import { originOf } from './call/call-scope.js';
 import { CallSchedulers, rejectQueued } from './call/call-schedulers.js';
 import { PROPOSAL_ATTEMPTS_MAX, SharedReads, WriteBatcher } from './call/batching.js';
@@ -72,6 +64,8 @@ export class ApiContext implements CallRecorder {
   readonly durations: Durations;
   readonly access: Access;
   readonly quotas: QuotaAdmission;
+  readonly memory: StateMemory;
+  readonly space: SpaceGuard;
   readonly tokenSync: TokenSync;
   readonly writeIds: WriteIds;
   /** Attached by optional features. */
@@ -101,7 +95,6 @@ export class ApiContext implements CallRecorder {
     exceedsShare: (call) => call.reportShareExceeded(),
     expire: (call) => call.fail('timeout'),
   };
-  #isRaisingAlarm = false;
 
   constructor(options: ApiOptions, ports: ApiPorts) {
     this.options = options;
@@ -112,6 +105,8 @@ export class ApiContext implements CallRecorder {
     this.durations = new Durations(ports.probe);
     this.access = new Access(ports.replica, ports.auth);
     this.quotas = new QuotaAdmission(ports, this.access, this.quotaBytes);
+    this.memory = new StateMemory(ports.replica.machine, options.memoryCapacity, ports.probe);
+    this.space = new SpaceGuard(ports, this.quotaBytes, this.memory, () => this.requestTimeoutMs);
     this.tokenSync = new TokenSync(ports.replica);
     this.schedulers = new CallSchedulers(options, ports, (start) => this.writes.batch(start));
     this.reads = new SharedReads(ports.replica, this.requestTimeoutMs, (readers, error) => {
@@ -236,6 +231,8 @@ export class ApiContext implements CallRecorder {
     const applied = result.result;
     if (!applied.ok) {
       if (applied.code === 'write-id-expired') return this.writeIds.reject(call);
+      if (applied.code === 'no-space')
+        return call.end(Status.RESOURCE_EXHAUSTED, this.space.noSpaceMessage);
       if (applied.violation === undefined) return call.fail(applied.code);
       return this.quotas.rejections.full(call, applied.violation);
     }
@@ -334,48 +331,6 @@ export class ApiContext implements CallRecorder {
       request: describeRequest(call.row.request, call.request),
       'response-size': answerBytes,
     });
-  }
-
-  /**
-   * Checks this member's quota. If it is exceeded, fails the call, starts raising the NOSPACE alarm
-   * and returns false. The quota cannot be checked when an entry is applied, because sizes differ
-   * between members.
-   */
-  checkQuota(call: Pick<UnaryCall, 'fail'>, costBytes: number): boolean {
-    if (costBytes === 0) return true;
-    if (this.#fits(costBytes)) return true;
-    call.fail('no-space');
-    if (this.#isRaisingAlarm) return false;
-    this.#isRaisingAlarm = true;
-    // An alarm stays until it is disarmed, so first reclaim the space of pending compactions.
-    this.replica.freeSpace(() => {
-      this.#isRaisingAlarm = false;
-      if (!this.#fits(costBytes)) this.#raiseNoSpace();
-    });
-    return false;
-  }
-
-  #fits(costBytes: number): boolean {
-    return this.ports.sizeBytes().inUse + costBytes < this.quotaBytes;
-  }
-
-  #raiseNoSpace(): void {
-    const { memberId, machine } = this.replica;
-    const raised = machine.alarms.some(
-      (alarm) => alarm.memberId === memberId && alarm.alarm === AlarmType.NOSPACE,
-    );
-    if (raised || this.#isRaisingAlarm) return;
-    this.#isRaisingAlarm = true;
-    this.ports.probe.log('warn', 'message exceeded backend quota; raising alarm', {
-      'quota-size-bytes': this.quotaBytes,
-      error: EtcdError.NO_SPACE_ALARM,
-    });
-    const request = { action: AlarmAction.ACTIVATE, memberID: memberId, alarm: AlarmType.NOSPACE };
-    this.replica.propose(
-      memberProposal(RequestField.ALARM, AlarmRequest.encode(request)),
-      this.requestTimeoutMs,
-      () => void (this.#isRaisingAlarm = false),
-    );
   }
 }
 

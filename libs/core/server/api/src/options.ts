@@ -2,10 +2,12 @@
 import type { JwtKeys } from '@conclave/auth';
 import {
   ETCD_DEFAULTS,
+  type MemoryCapacity,
   type Passwords,
   type Probe,
   type Random,
   type Scheduler,
+  UNLIMITED_MEMORY,
 } from '@conclave/base';
 import type { ReplicaView } from '@conclave/replica';
 import type { MemberSurvey } from '@conclave/wire';
@@ -22,6 +24,7 @@ export interface ApiOptions {
   readonly queuedWriteBytesMax: number;
   /** The limit on the values that one transaction rewrites with `ignore_value`. */
   readonly copiedBytesMax: number;
+  readonly memoryCapacity: MemoryCapacity;
   readonly maxLearners: number;
   readonly strictReconfigCheck: boolean;
   /** A read that takes longer is logged and counted. Defaults to 100. */
@@ -35,6 +38,7 @@ export const API_DEFAULTS: ApiOptions = Object.freeze({
   quotaBytes: 0,
   queuedWriteBytesMax: 256 * 1024 * 1024,
   copiedBytesMax: 256 * 1024 * 1024,
+  memoryCapacity: UNLIMITED_MEMORY,
   maxLearners: 1,
   strictReconfigCheck: true,
 });

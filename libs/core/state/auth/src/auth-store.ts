@@ -10,7 +10,14 @@
  * roles are sorted, and all of them except root exist. A role's permissions are sorted by key and
  * have distinct ranges.
  */
-import { EMPTY_BYTES, assert, compareBytes, equalBytes } from '@conclave/base';
+import {
+  EMPTY_BYTES,
+  STRING_BYTES,
+  TYPED_ARRAY,
+  assert,
+  compareBytes,
+  equalBytes,
+} from '@conclave/base';
 import { type KeyRange, RangeSet, keyRangeOf } from '@conclave/mvcc';
 import {
   type AuthRoleGrantPermissionRequest,
@@ -21,6 +28,7 @@ import {
 } from '@conclave/wire';
 import type { AuthChange } from './auth-change.js';
 import { decodeBase64 } from './base64.js';
+import { RecordMap } from './record-map.js';
 import { sortedNames } from './names.js';
 import { type AuthErrorCode, type Caller, type KeySelection, ROOT } from './types.js';
 import { ALL_PERMISSIONS, type KeyPermissions } from './permission-check.js';
@@ -57,14 +65,33 @@ export interface AuthChanges {
 /** The revision of a new auth store, as in etcd. */
 export const FIRST_AUTH_REVISION = 1;
 
+/** The object of a user or a role, its list and its entry in the map. */
+const RECORD_BYTES = 170;
+const PERMISSION_BYTES = 60 + 2 * TYPED_ARRAY.heapBytes;
+
+function userBytes({ name, password, roles }: UserRecord): number {
+  const hashBytes = password.length === 0 ? 0 : TYPED_ARRAY.heapBytes + password.length;
+  return roles.reduce(
+    (bytes, role) => bytes + STRING_BYTES + role.length,
+    RECORD_BYTES + name.length + hashBytes,
+  );
+}
+
+function roleBytes({ name, permissions }: RoleRecord): number {
+  return permissions.reduce(
+    (bytes, { key, rangeEnd }) => bytes + PERMISSION_BYTES + key.length + rangeEnd.length,
+    RECORD_BYTES + name.length,
+  );
+}
+
 export class AuthStore {
   #enabled = false;
   #isLoading = false;
   #wasEnabled = false;
   #revision = FIRST_AUTH_REVISION;
   #version = 0;
-  readonly #users = new Map<string, UserRecord>();
-  readonly #roles = new Map<string, RoleRecord>();
+  readonly #users = new RecordMap(userBytes);
+  readonly #roles = new RecordMap(roleBytes);
   readonly #permissionCache = new Map<string, KeyPermissions>();
   #changedUsers = new Set<string>();
   #changedRoles = new Set<string>();
@@ -87,6 +114,10 @@ export class AuthStore {
   /** True if the store has never changed, so there is nothing to persist. */
   get isNew(): boolean {
     return this.#revision === FIRST_AUTH_REVISION;
+  }
+
+  get heapBytes(): number {
+    return this.#users.heapBytes + this.#roles.heapBytes;
   }
 
   get revision(): number {

@@ -54,7 +54,7 @@ export class LeaseExpiryQueue {
       if (lease === undefined) break;
       assertLe(lease.deadlineMs, nowMs, 'only a lease past its deadline is reported');
       ids.push(lease.id);
-      cost += 1 + Math.floor((lease.keys?.size ?? 0) / KEYS_PER_COST_UNIT);
+      cost += 1 + Math.floor(lease.keyCount / KEYS_PER_COST_UNIT);
       this.remove(lease);
       this.#waiting.schedule(lease, nowMs + retryMs);
     }

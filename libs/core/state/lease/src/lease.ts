@@ -1,6 +1,19 @@
 /** The state of one lease. */
-import type { ByteString, HeapItem } from '@conclave/base';
+import { type ByteString, type HeapItem, MAP_ENTRY_BYTES, STRING_BYTES } from '@conclave/base';
 import type { LeaseView } from './types.js';
+
+/** The object, its ID, its deadlines and its entries in the leader's queues. Any member can become the leader. */
+const LEASE_BYTES = 250 + MAP_ENTRY_BYTES;
+const SET_BYTES = 130;
+/** An entry takes 20 bytes, and the table is between half full and full. */
+const SET_ENTRY_BYTES = 30;
+
+const NO_KEYS: readonly ByteString[] = Object.freeze([]);
+
+/** Returns the memory of a key's attachment to a lease that has many keys. */
+export function attachmentBytes(key: ByteString): number {
+  return STRING_BYTES + key.length + SET_ENTRY_BYTES;
+}
 
 export class Lease implements HeapItem {
   readonly id: bigint;
@@ -20,16 +33,50 @@ export class Lease implements HeapItem {
   freshIndex = 0;
   /** True on the primary if a checkpoint was proposed since the last reset. */
   proposed = false;
-  /** Allocated with the first key, because many leases have none. */
-  keys: Set<ByteString> | null = null;
+  /** Most leases have at most one key, and a set would double their size. */
+  private attached: ByteString | Set<ByteString> | null = null;
 
   constructor(id: bigint, ttl: number) {
     this.id = id;
     this.ttl = ttl;
   }
 
+  get keyCount(): number {
+    const { attached } = this;
+    return attached === null ? 0 : typeof attached === 'string' ? 1 : attached.size;
+  }
+
+  get keys(): Iterable<ByteString> {
+    const { attached } = this;
+    return typeof attached === 'string' ? [attached] : (attached ?? NO_KEYS);
+  }
+
   sortedKeys(): ByteString[] {
-    return this.keys === null ? [] : [...this.keys].sort();
+    return [...this.keys].sort();
+  }
+
+  /** Its memory, without the characters of its keys. */
+  get fixedBytes(): number {
+    const { attached } = this;
+    if (attached === null) return LEASE_BYTES;
+    if (typeof attached === 'string') return LEASE_BYTES + STRING_BYTES;
+    return LEASE_BYTES + SET_BYTES + attached.size * attachmentBytes('');
+  }
+
+  /** Returns false if the key was already attached. */
+  attach(key: ByteString): boolean {
+    const { attached, keyCount } = this;
+    if (attached instanceof Set) attached.add(key);
+    else this.attached = attached === null || attached === key ? key : new Set([attached, key]);
+    return this.keyCount > keyCount;
+  }
+
+  /** Returns false if the key was not attached. */
+  detach(key: ByteString): boolean {
+    const { attached } = this;
+    if (attached instanceof Set) return attached.delete(key);
+    if (attached === key) this.attached = null;
+    return attached === key;
   }
 }
 

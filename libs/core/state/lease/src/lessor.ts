@@ -70,6 +70,7 @@ export class Lessor implements Leases {
   readonly #checkpoints = new DeadlineHeap<HeapItem>();
   /** The checkpoint interval. 0 disables checkpoints. */
   #checkpointMs = 0;
+  #heapBytes = 0;
   #primary = false;
   #promotion: Promotion | null = null;
   #enforcedUntilMs = Number.POSITIVE_INFINITY;
@@ -83,6 +84,10 @@ export class Lessor implements Leases {
 
   get size(): number {
     return this.#leases.size;
+  }
+
+  get heapBytes(): number {
+    return this.#heapBytes;
   }
 
   get primary(): boolean {
@@ -128,6 +133,7 @@ export class Lessor implements Leases {
     const lease = new Lease(id, granted);
     lease.freshIndex = index;
     this.#leases.set(id, lease);
+    this.#heapBytes += lease.fixedBytes;
     if (this.#primary) {
       this.#expiry.setDeadline(lease, nowMs + granted * 1_000);
       this.#scheduleCheckpoint(lease, nowMs);
@@ -141,7 +147,9 @@ export class Lessor implements Leases {
     this.#leases.delete(id);
     this.#expiry.remove(lease);
     if (lease.nextCheckpoint !== null) this.#checkpoints.remove(lease.nextCheckpoint);
-    return lease.sortedKeys();
+    const keys = lease.sortedKeys();
+    this.#heapBytes -= keys.reduce((bytes, key) => bytes + key.length, lease.fixedBytes);
+    return keys;
   }
 
   /**
@@ -150,11 +158,11 @@ export class Lessor implements Leases {
    */
   move(key: ByteString, from: bigint, to: bigint): void {
     if (from === to) return;
-    if (from !== 0n) {
-      const held = this.#leases.get(from)?.keys;
-      if (held !== undefined) {
-        assert(held !== null && held.delete(key), 'the key is attached to the source lease');
-      }
+    const source = from === 0n ? undefined : this.#leases.get(from);
+    if (source !== undefined) {
+      const before = source.fixedBytes;
+      assert(source.detach(key), 'the key is attached to the source lease');
+      this.#heapBytes += source.fixedBytes - before - key.length;
     }
     if (to !== 0n)
       this.#attachKey(assertDefined(this.#leases.get(to), 'the target lease exists'), key);
@@ -186,6 +194,7 @@ export class Lessor implements Leases {
     lease.checkpointed = Math.max(0, Math.min(checkpointed, ttl));
     lease.freshIndex = freshIndex;
     this.#leases.set(id, lease);
+    this.#heapBytes += lease.fixedBytes;
   }
 
   /** Restores a key's attachment. Returns false if the lease does not exist. */
@@ -200,6 +209,7 @@ export class Lessor implements Leases {
   reset(): void {
     this.demote();
     this.#leases.clear();
+    this.#heapBytes = 0;
   }
 
   // ---- on the primary
@@ -316,8 +326,8 @@ export class Lessor implements Leases {
   }
 
   #attachKey(lease: Lease, key: ByteString): void {
-    lease.keys ??= new Set();
-    lease.keys.add(key);
+    const before = lease.fixedBytes;
+    if (lease.attach(key)) this.#heapBytes += lease.fixedBytes - before + key.length;
   }
 }
 

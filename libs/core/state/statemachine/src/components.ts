@@ -1,6 +1,6 @@
 /** The components of the state, and their rows. The store manages its own rows. */
 import { AuthStore, Tokens } from '@conclave/auth';
-import { ETCD_DEFAULTS, type EngineOp, type EngineRow } from '@conclave/base';
+import { ETCD_DEFAULTS, type EngineOp, type EngineRow, type Footprint } from '@conclave/base';
 import { Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
 import type { KvStore } from '@conclave/mvcc';
 import type { RequestHeader } from '@conclave/wire';
@@ -16,6 +16,7 @@ import { Quotas } from './quotas/quotas.js';
 import { Recovery } from './recovery.js';
 import { RevokedCertificates } from './revoked-certificates.js';
 import { type SessionLimits, Sessions } from './sessions.js';
+import type { KindFootprint } from './types.js';
 import { UpgradeProgress, type UpgradeProgressPorts } from './upgrade-progress.js';
 import type { V2State } from './v2-state.js';
 
@@ -69,6 +70,29 @@ export class StateComponents {
     this.recovery = new Recovery({ store, auth, v2 });
     const members = () => this.membership.members.filter(({ isStandby }) => !isStandby);
     this.upgrade = new UpgradeProgress({ feature, featureSupported, members });
+  }
+
+  /** The sum of `footprints`. */
+  get footprint(): Footprint {
+    const index = this.store.footprint;
+    const v2 = this.v2.footprint;
+    return {
+      heapBytes: index.heapBytes + v2.heapBytes + this.leases.heapBytes + this.auth.heapBytes,
+      nativeBytes: index.nativeBytes + v2.nativeBytes,
+    };
+  }
+
+  /** The components that clients can enlarge without limit. All others have a fixed bound. */
+  get footprints(): readonly KindFootprint[] {
+    const { store, leases, auth, v2 } = this;
+    // Compaction alone frees about half of an index with this many versions.
+    const isMostlyHistory = store.index.versions > 2 * store.keyCount;
+    return [
+      { kind: isMostlyHistory ? 'versions' : 'keys', footprint: store.footprint },
+      { kind: 'leases', footprint: { heapBytes: leases.heapBytes, nativeBytes: 0 } },
+      { kind: 'v2-keys', footprint: v2.footprint },
+      { kind: 'users-and-roles', footprint: { heapBytes: auth.heapBytes, nativeBytes: 0 } },
+    ];
   }
 
   /** Returns the table of a request's session. */

@@ -71,3 +71,4 @@ export {
   timeOfBound,
 } from './recovery.js';
 export { type V2State, V2_EVENTS_MAX } from './v2-state.js';
+export type { StateKind } from './types.js';

@@ -21,7 +21,9 @@ import {
   type EngineOp,
   type EngineReader,
   type EngineRow,
+  type Footprint,
   type Index,
+  type LoadLimit,
   type Probe,
   type Term,
   assert,
@@ -60,6 +62,7 @@ import type {
   ApplyErrorCode,
   ApplyResult,
   ImportPhase,
+  KindFootprint,
   Machine,
   MemberRecord,
   ApplyEffects,
@@ -78,6 +81,7 @@ export interface StateMachinePorts extends KvPorts {
   readonly probe: Probe;
   /** Without it, the state machine stops at any v2 entry or key. */
   readonly v2?: V2State | undefined;
+  readonly loadLimit?: LoadLimit | undefined;
 }
 
 /**
@@ -104,6 +108,7 @@ export class StateMachine implements Machine {
   readonly upgrade: UpgradeView;
   readonly featureSupported: number;
   readonly #failed: (message: string) => void;
+  readonly #loadLimit: LoadLimit | undefined;
   #engine: EngineReader;
   readonly #parts: StateComponents;
   readonly #scheduler: KvPorts['scheduler'];
@@ -124,6 +129,7 @@ export class StateMachine implements Machine {
 
   constructor(options: StateMachineOptions, ports: StateMachinePorts) {
     this.#engine = ports.engine;
+    this.#loadLimit = ports.loadLimit;
     this.featureSupported = options.featureSupported ?? FEATURE_SUPPORTED;
     this.#failed = ports.failed ?? throwFailure;
     this.store = new KvStore(options.store, ports);
@@ -216,6 +222,14 @@ export class StateMachine implements Machine {
     return this.#clusterVersion;
   }
 
+  get footprint(): Footprint {
+    return this.#parts.footprint;
+  }
+
+  get footprints(): readonly KindFootprint[] {
+    return this.#parts.footprints;
+  }
+
   get overlayBytes(): number {
     return this.store.overlayBytes;
   }
@@ -227,16 +241,23 @@ export class StateMachine implements Machine {
   load(done: (failure: string | null) => void): void {
     assert(!this.#loaded, 'a state is loaded once');
 
-    loadState(this.#engine, this.#parts, this.featureSupported, (failure, meta) => {
-      if (failure !== null || meta === null) return done(failure ?? 'state: cannot read metadata');
-      this.#appliedIndex = meta.index;
-      this.#appliedTerm = meta.term;
-      this.#confState = meta.confState;
-      this.#clusterVersion = decodeUtf8(meta.clusterVersion);
-      this.#useFeature(meta.feature);
-      this.#loaded = true;
-      done(null);
-    });
+    loadState(
+      this.#engine,
+      this.#parts,
+      this.featureSupported,
+      this.#loadLimit,
+      (failure, meta) => {
+        if (failure !== null || meta === null)
+          return done(failure ?? 'state: cannot read metadata');
+        this.#appliedIndex = meta.index;
+        this.#appliedTerm = meta.term;
+        this.#confState = meta.confState;
+        this.#clusterVersion = decodeUtf8(meta.clusterVersion);
+        this.#useFeature(meta.feature);
+        this.#loaded = true;
+        done(null);
+      },
+    );
   }
 
   /** Discards all state and switches engines after a snapshot install. Call `load` next. */

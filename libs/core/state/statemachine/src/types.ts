@@ -1,5 +1,5 @@
 import type { AuthErrorCode, AuthStore, Tokens } from '@conclave/auth';
-import type { EngineOp, Index, Revision, Term } from '@conclave/base';
+import type { Footprint, EngineOp, Index, Revision, Term } from '@conclave/base';
 import type { LargeRevision, MvccEvent, MvccStore, WriteOutcome } from '@conclave/mvcc';
 import type { Leases } from '@conclave/lease';
 import type { ConfChange, ConfState, Entry, Revocations, TxnRequest } from '@conclave/wire';
@@ -130,6 +130,13 @@ export interface Alarm {
   readonly alarm: number;
 }
 
+export type StateKind = 'versions' | 'keys' | 'leases' | 'v2-keys' | 'users-and-roles';
+
+export interface KindFootprint {
+  readonly kind: StateKind;
+  readonly footprint: Footprint;
+}
+
 /** Everything that a committed entry can change. Apply is a pure function of (state, entry). */
 export interface Machine {
   readonly store: MvccStore;
@@ -140,6 +147,9 @@ export interface Machine {
   /** etcd's v2 keys, which are separate from the v3 keys. */
   readonly v2: V2State;
   readonly quotas: QuotaView;
+  /** The memory that the state takes, in total and by kind. It differs between members. */
+  readonly footprint: Footprint;
+  readonly footprints: readonly KindFootprint[];
   /** The revoked certificates, as the same object until they change. */
   readonly revocations: Revocations;
   readonly archive: ArchiveTimelineView;

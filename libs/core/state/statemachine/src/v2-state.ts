@@ -6,11 +6,12 @@
  * therefore maintains that index, so that its rows equal those of the other members. It stops at the
  * first v2 entry, and does not load a state that has v2 keys or events. It never skips either.
  */
-import type { EngineOp, EngineRow } from '@conclave/base';
+import type { EngineOp, EngineRow, Footprint } from '@conclave/base';
 import { V2Counts, V2HeadRow, type V2Request } from '@conclave/wire';
 import { RowKind, V2_HEAD_KEY } from './persistence/rows.js';
 
 export interface V2State {
+  readonly footprint: Footprint;
   /** Does a slice of the work of `apply` ahead, without changing the state. Returns true when done. */
   prepare(request: V2Request): boolean;
   /** Returns the encoded response without its Raft fields, or null for an unsupported method. */
@@ -33,6 +34,7 @@ export const V2_EVENTS_MAX = 1_000;
 export const V2_UNSUPPORTED = 'the cluster has v2 data, but this build does not include the v2 API';
 
 export class V2IndexOnly implements V2State {
+  readonly footprint = { heapBytes: 0, nativeBytes: 0 };
   #head: V2HeadRow | null = null;
   #dirty = false;
 

@@ -21,7 +21,7 @@ export const IMPORT_SERVICE: ApiAttachment = {
 function importStep(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   announceAllocation(body.length);
   const parts = splitStep(ImportRequest.decode(body));
-  if (!api.checkQuota(call, body.length)) return;
+  if (!api.space.admit(call, body.length)) return;
   // A session would treat the later parts as duplicates of the first.
   if (parts.length === 1 || call.session !== 0n) api.write(call, RequestField.IMPORT, body);
   else writeParts(api, call, parts);

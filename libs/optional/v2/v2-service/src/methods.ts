@@ -105,7 +105,7 @@ function change(api: ApiContext, call: UnaryCall, request: V2Request): void {
   if (error !== null) return call.reply(v2Failure(api, error));
   if (method !== 'DELETE') {
     const cost = request.path.length + request.val.length;
-    if (!api.quotas.admitV2(call, cost) || !api.checkQuota(call, cost)) return;
+    if (!api.quotas.admitV2(call, cost) || !api.space.admit(call, cost)) return;
     if (v2StoreOf(api.replica.machine).bytes + cost > KEYS_BYTES_MAX) return call.fail('no-space');
   }
   const body = V2Request.encode(rebaseExpiration(request, nowNs(api.replica)));

@@ -13,6 +13,9 @@ import { joinPath } from './path.js';
 const NS_PER_MS = 1_000_000n;
 /** Estimated memory per node in addition to its name and value. */
 const NODE_BYTES = 200;
+/** A directory's map, and an expiry's timer with its numbers. */
+const DIRECTORY_BYTES = 190;
+const TIMER_BYTES = 130;
 
 export interface TreeChanges {
   /** Removed directories. The rows of their subtrees must be deleted before any are written. */
@@ -27,8 +30,13 @@ export class NodeTree {
   #cleared: string[] = [];
   #written = new Set<string>();
   #bytes = 0;
+  #directories = 0;
 
-  /** Estimated memory used by all nodes. */
+  get heapBytes(): number {
+    return this.#bytes + DIRECTORY_BYTES * this.#directories + TIMER_BYTES * this.#timers.size;
+  }
+
+  /** The size that the fixed limit on v2 keys applies to. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -74,7 +82,7 @@ export class NodeTree {
   #link(node: V2Node, path: string): void {
     assert(node.parent?.children != null, 'the parent is a directory');
     node.parent.children.set(node.name, node);
-    this.#bytes += weightOf(node);
+    this.#count(node, 1);
     this.#written.add(path);
   }
 
@@ -100,7 +108,7 @@ export class NodeTree {
     const stack = [node];
     const timers: Timer[] = [];
     for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
-      this.#bytes -= weightOf(next);
+      this.#count(next, -1);
       if (next.timer !== null) timers.push(next.timer);
       if (next.children !== null) for (const child of next.children.values()) stack.push(child);
     }
@@ -135,12 +143,17 @@ export class NodeTree {
   reset(): void {
     this.root.children?.clear();
     this.#timers.clear();
-    this.#bytes = 0;
+    this.#bytes = this.#directories = 0;
     this.takeChanges();
   }
 
+  #count(node: V2Node, sign: 1 | -1): void {
+    this.#bytes += sign * (NODE_BYTES + node.name.length + node.value.length);
+    if (node.isDir) this.#directories += sign;
+  }
+
   #forget(node: V2Node): void {
-    this.#bytes -= weightOf(node);
+    this.#count(node, -1);
     this.#stopTimer(node);
   }
 
@@ -155,8 +168,4 @@ export class NodeTree {
     for (let above = node.parent; above !== null; above = above.parent) depth++;
     return (BigInt(node.created) << 32n) + depth;
   }
-}
-
-function weightOf(node: V2Node): number {
-  return NODE_BYTES + node.name.length + node.value.length;
 }

@@ -1,5 +1,5 @@
 /** Connects the v2 store to the state machine. */
-import { EMPTY_BYTES, type EngineOp, type EngineRow, assert } from '@conclave/base';
+import { EMPTY_BYTES, type EngineOp, type EngineRow, type Footprint, assert } from '@conclave/base';
 import { type Machine, RowKind, type V2State } from '@conclave/statemachine';
 import { type V2Request, V2Response } from '@conclave/wire';
 import { V2Store } from './store.js';
@@ -7,6 +7,11 @@ import { restoreV2Event, restoreV2Head, restoreV2Node, takeV2Ops, v2Rows } from 
 
 export class V2Keys implements V2State {
   readonly store = new V2Store();
+
+  /** The window of events has a fixed bound, and no request can empty it, so it does not count. */
+  get footprint(): Footprint {
+    return { heapBytes: this.store.tree.heapBytes, nativeBytes: 0 };
+  }
 
   prepare(request: V2Request): boolean {
     return this.store.prepare(request);

@@ -48,14 +48,22 @@ function change<T>(field: number, codec: Codec<T>): UnaryMethod {
   };
 }
 
+/** Like `change`, for a request that takes memory. */
+function addition<T>(field: number, codec: Codec<T>): UnaryMethod {
+  const propose = change(field, codec);
+  return (api, call, body) => {
+    if (api.space.admitToMemory(call)) propose(api, call, body);
+  };
+}
+
 export const authEnable = change(RequestField.AUTH_ENABLE, AuthEnableRequest);
 export const authDisable = change(RequestField.AUTH_DISABLE, AuthDisableRequest);
 export const userDelete = change(RequestField.AUTH_USER_DELETE, AuthUserDeleteRequest);
-export const userGrantRole = change(RequestField.AUTH_USER_GRANT_ROLE, AuthUserGrantRoleRequest);
+export const userGrantRole = addition(RequestField.AUTH_USER_GRANT_ROLE, AuthUserGrantRoleRequest);
 export const userRevokeRole = change(RequestField.AUTH_USER_REVOKE_ROLE, AuthUserRevokeRoleRequest);
-export const roleAdd = change(RequestField.AUTH_ROLE_ADD, AuthRoleAddRequest);
+export const roleAdd = addition(RequestField.AUTH_ROLE_ADD, AuthRoleAddRequest);
 export const roleDelete = change(RequestField.AUTH_ROLE_DELETE, AuthRoleDeleteRequest);
-export const roleGrantPermission = change(
+export const roleGrantPermission = addition(
   RequestField.AUTH_ROLE_GRANT_PERMISSION,
   AuthRoleGrantPermissionRequest,
 );
@@ -68,6 +76,7 @@ export const roleRevokePermission = change(
 export function userAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { name, password, options } = AuthUserAddRequest.decode(body);
   if (name === '') return call.fail('user-empty');
+  if (!api.space.admitToMemory(call)) return;
   const add = (hashedPassword: string): void => {
     const request = AuthUserAddRequest.encode({ name, password: '', options, hashedPassword });
     api.write(call, RequestField.AUTH_USER_ADD, request);

@@ -76,7 +76,7 @@ function holdRead(call: UnaryCall, read: PendingRead | null): void {
 export function put(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = PutRequest.decode(body);
   if (api.quotas.isActive && api.quotas.admit(call, { type: 'put', request }) === null) return;
-  if (!api.checkQuota(call, putCost(request))) return;
+  if (!api.space.admit(call, putCost(request))) return;
   const error = checkPut(request);
   if (error !== null) return call.fail(error);
   api.write(call, RequestField.PUT, body);
@@ -108,7 +108,7 @@ export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   announceAllocation(body.length);
   const request = TxnRequest.decode(body);
   if (api.quotas.isActive && api.quotas.admit(call, { type: 'txn', request }) === null) return;
-  if (!api.checkQuota(call, txnCost(request))) return;
+  if (!api.space.admit(call, txnCost(request))) return;
   const error = checkTxn(request, api.options.maxTxnOps);
   if (error !== null) return call.fail(error);
   // A small request can make every member hold copies of large values.

@@ -34,7 +34,7 @@ export function minTtlSeconds(electionMs: number): number {
 
 export function leaseGrant(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = LeaseGrantRequest.decode(body);
-  if (!api.checkQuota(call, LEASE_COST_BYTES)) return;
+  if (!api.space.admit(call, LEASE_COST_BYTES)) return;
   const ID = request.ID === 0n ? newLeaseId(api) : request.ID;
   const TTL = Math.max(request.TTL, minTtlSeconds(api.replica.electionMs));
   // An excessive TTL is rejected when the entry is applied, so that the order of errors is etcd's.

@@ -3,6 +3,7 @@
  * determines what a new member starts with.
  */
 import {
+  type LoadLimit,
   ConclaveError,
   type CurrentState,
   type DataDirectory,
@@ -65,6 +66,7 @@ export interface OpenMemberPorts {
   readonly fatal: (message: string, cause?: 'damaged') => void;
   /** Absent in a build without the v2 API. */
   readonly v2?: V2State | undefined;
+  readonly loadLimit?: LoadLimit | undefined;
   /** For tests: creates an instrumented state machine. */
   readonly newMachine?: (...parts: ConstructorParameters<typeof StateMachine>) => StateMachine;
 }
@@ -215,7 +217,7 @@ function loadState(
   home: MemberDirectory,
   parts: Pick<OpenedMember, 'log' | 'engine' | 'bootstrapped'>,
   { store, featureSupported, tokenTtlMs, skipEntry }: OpenMemberOptions,
-  { scheduler, probe, fatal, v2, newMachine }: OpenMemberPorts,
+  { scheduler, probe, fatal, v2, loadLimit, newMachine }: OpenMemberPorts,
   done: OpenMemberDone,
 ): void {
   const { log, engine } = parts;
@@ -225,7 +227,7 @@ function loadState(
       featureSupported,
       ...(tokenTtlMs === undefined ? {} : { tokenTtlMs }),
     },
-    { engine, scheduler, probe, failed: fatal, v2 },
+    { engine, scheduler, probe, failed: fatal, v2, loadLimit },
   ] as const;
   const machine = newMachine?.(...machineArgs) ?? new StateMachine(...machineArgs);
   machine.load((error) => {

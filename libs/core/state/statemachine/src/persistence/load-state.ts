@@ -2,11 +2,12 @@
  * Loads the state from the engine: first the metadata, to check the format and feature number, then
  * this package's rows, the key index, and finally the keys attached to each lease.
  */
-import { type EngineReader, type EngineRow, equalBytes } from '@conclave/base';
+import { type EngineReader, type EngineRow, type LoadLimit, equalBytes } from '@conclave/base';
 import { DecodeError } from '@conclave/wire';
 import { restoreAuth, restoreRole, restoreUser } from './auth-rows.js';
 import type { StateComponents } from '../components.js';
 import { featureTooLow } from '../features.js';
+import { LoadGuard } from './load-guard.js';
 import { restoreLease } from './lease-rows.js';
 import { MetaKey, RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
 
@@ -14,6 +15,7 @@ export function loadState(
   reader: EngineReader,
   parts: StateComponents,
   featureSupported: number,
+  limit: LoadLimit | undefined,
   done: (failure: string | null, meta: StateMeta | null) => void,
 ): void {
   readStateMeta(reader, (failure, meta) => {
@@ -22,17 +24,20 @@ export function loadState(
     if (meta.feature > featureSupported) {
       return done(featureTooLow(meta.feature, featureSupported), null);
     }
-    const visit = (kind: number, row: EngineRow): string | null =>
-      meta.format === null ? 'state: missing format version' : restoreRow(kind, row, parts);
+    const guard = new LoadGuard(parts, limit);
+    const visit = (kind: number, row: EngineRow): string | null => {
+      if (meta.format === null) return 'state: missing format version';
+      return guard.admitsRow(row) ? restoreRow(kind, row, parts) : null;
+    };
     scanRows(reader, Object.values(RowKind), visit, (error) => {
       if (error !== null) return done(error, null);
-      parts.auth.restored();
+      if (guard.failure() === null) parts.auth.restored();
       parts.v2.restored();
       parts.store.load((broken) => {
         if (broken !== null) return done(broken, null);
         // During an import's copy, keys are attached when the copy completes.
-        done(parts.store.isCopying ? null : attachLeases(parts), meta);
-      });
+        done(parts.store.isCopying ? null : attachLeases(parts, guard), meta);
+      }, guard);
     });
   });
 }
@@ -86,11 +91,11 @@ function restoreRow(kind: number, row: EngineRow, parts: StateComponents): strin
   }
 }
 
-function attachLeases(parts: StateComponents): string | null {
+function attachLeases(parts: StateComponents, guard: LoadGuard): string | null {
   let error: string | null = null;
   parts.store.leasedKeys((key, lease) => {
-    if (!parts.leases.attach(key, lease))
+    if (guard.admitsAttachment(key) && !parts.leases.attach(key, lease))
       error = 'state: a key is attached to a lease that does not exist';
   });
-  return error;
+  return error ?? guard.failure();
 }

@@ -1,0 +1,99 @@
+/**
+ * Detects that a member is running out of memory while it loads its state.
+ *
+ * This is the only decision that measures the process. An estimate could refuse data that does fit, and
+ * during a load, the caches are empty.
+ */
+import { readFileSync } from 'node:fs';
+import { getHeapStatistics } from 'node:v8';
+import {
+  type Footprint,
+  type LoadLimit,
+  MEMORY_WARNING_RATIO,
+  STATE_SHARE_MAX,
+  memoryShare,
+} from '@conclave/base';
+import { processMemory } from './early-collector.js';
+import { type HardLimits, hardLimits, memberCapacity } from './memory-capacity.js';
+
+const MIB = 2 ** 20;
+/** Above this part of a limit, V8 only collects garbage, or the kernel kills the member as it begins to serve. */
+const FULL = 0.93;
+/** The process is measured from this share of the capacity, which allows for an estimate that is too low. */
+const MEASURED_SHARE = 0.5;
+/** V8's limit includes up to this much for the young generation, which cannot hold the state. */
+const YOUNG_SHARE = 0.02;
+const STEP_BYTES = 64 * MIB;
+
+export interface UsedMemory {
+  /** In the same terms as the limits. */
+  used(): HardLimits;
+  collect(): void;
+}
+
+export function loadLimit(limits = hardLimits(), memory: UsedMemory = usedMemory()): LoadLimit {
+  const capacity = memberCapacity(limits);
+  const isAbove = (part: number): boolean => {
+    const { heapBytes, totalBytes } = memory.used();
+    return (
+      heapBytes > (part - YOUNG_SHARE) * limits.heapBytes || totalBytes > part * limits.totalBytes
+    );
+  };
+  return {
+    isExceeded(loaded) {
+      if (memoryShare(capacity, loaded) < MEASURED_SHARE || !isAbove(FULL)) return false;
+      memory.collect();
+      // A lower threshold, so that a collection does not follow each slice.
+      return isAbove(FULL - 0.02);
+    },
+    collect: () => memory.collect(),
+    describe: (needed) => describe(needed, limits),
+  };
+}
+
+function describe(needed: Footprint, limits: HardLimits): string {
+  const steps: string[] = [];
+  const totalMib = neededMib(needed, 'totalBytes');
+  const heapMib = neededMib(needed, 'heapBytes');
+  const [limitMib, heapLimitMib] = [limits.totalBytes / MIB, limits.heapBytes / MIB].map(
+    Math.round,
+  );
+  if (totalMib * MIB > limits.totalBytes) steps.push(`raise its memory limit to ${totalMib} MiB`);
+  if (heapMib * MIB > limits.heapBytes)
+    steps.push(`set NODE_OPTIONS=--max-old-space-size=${heapMib}`);
+  if (steps.length === 0) steps.push(`raise its memory limit to ${2 * (limitMib as number)} MiB`);
+  return (
+    `not enough memory for the keys, history and leases (the limit is ${limitMib} MiB, with a heap of ` +
+    `${heapLimitMib} MiB); to start this member, ${steps.join(' and ')}, and then compact or delete data`
+  );
+}
+
+/** Returns the lowest value of one limit with which a state of this size causes no warning. */
+function neededMib(needed: Footprint, limit: keyof HardLimits): number {
+  for (let bytes = 2 * STEP_BYTES; ; bytes += STEP_BYTES) {
+    const capacity = memberCapacity({ totalBytes: 2 ** 50, heapBytes: 2 ** 50, [limit]: bytes });
+    if (memoryShare(capacity, needed) < MEMORY_WARNING_RATIO * STATE_SHARE_MAX) return bytes / MIB;
+  }
+}
+
+function usedMemory(): UsedMemory {
+  const memory = processMemory();
+  return {
+    used: () => ({ heapBytes: getHeapStatistics().used_heap_size, totalBytes: anonymousBytes() }),
+    collect() {
+      memory.collect();
+      memory.trim();
+    },
+  };
+}
+
+/** The resident size without the program's files, which the kernel can reclaim. It is 0 except on Linux. */
+function anonymousBytes(): number {
+  try {
+    return (
+      1024 * Number(/^RssAnon:\s*(\d+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1] ?? 0)
+    );
+  } catch {
+    return 0;
+  }
+}

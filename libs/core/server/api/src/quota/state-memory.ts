@@ -1,0 +1,100 @@
+/** Compares the replicated state with this member's memory, and reports what fills it. */
+import {
+  MEMORY_WARNING_RATIO,
+  type MemoryCapacity,
+  MemoryGauge,
+  type Probe,
+  STATE_SHARE_MAX,
+  escapeBytes,
+  fromByteString,
+  memoryShare,
+} from '@conclave/base';
+import type { Machine, StateKind } from '@conclave/statemachine';
+import { DominantPrefix } from './dominant-prefix.js';
+
+const REPORT_MS = 1_000;
+const WARNING_MS = 60_000;
+/** The search for the owner begins before the warning, because it takes a while. */
+const SEARCH_RATIO = 0.5;
+
+const ADVICE: Readonly<Record<StateKind, string>> = {
+  versions: 'compact the history',
+  keys: 'delete keys and compact the history',
+  leases: 'revoke leases or let them expire',
+  'v2-keys': 'delete v2 keys',
+  'users-and-roles': 'delete users or roles',
+};
+
+export class StateMemory {
+  readonly #machine: Machine;
+  readonly #capacity: MemoryCapacity;
+  readonly #probe: Probe;
+  readonly #gauge: MemoryGauge;
+  readonly #prefix = new DominantPrefix();
+  #reportedMs = Number.NEGATIVE_INFINITY;
+  #warnedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(machine: Machine, capacity: MemoryCapacity, probe: Probe) {
+    this.#machine = machine;
+    this.#capacity = capacity;
+    this.#probe = probe;
+    this.#gauge = new MemoryGauge(probe, 'state');
+  }
+
+  /** The state's part of the member's capacity. */
+  get share(): number {
+    return memoryShare(this.#capacity, this.#machine.footprint);
+  }
+
+  /** Growth is refused at 1. */
+  get ratio(): number {
+    return this.share / STATE_SHARE_MAX;
+  }
+
+  get isLow(): boolean {
+    return this.ratio >= MEMORY_WARNING_RATIO;
+  }
+
+  /** For an error message. It names no key, because any client can receive it. */
+  get description(): string {
+    const kind = this.#kind;
+    return (
+      `the member's memory is ${this.#percent} full, mostly with ${kind}; ${ADVICE[kind]}, or raise the ` +
+      'memory limit, and then disarm the NOSPACE alarm'
+    );
+  }
+
+  get logFields(): Readonly<Record<string, string>> {
+    const kind = this.#kind;
+    return { usage: this.#percent, kind, owner: this.#ownerOf(kind), advice: ADVICE[kind] };
+  }
+
+  poll(nowMs: number): void {
+    const { ratio } = this;
+    if (ratio >= SEARCH_RATIO) this.#prefix.step(this.#machine.store.index, this.#kind, nowMs);
+    if (nowMs - this.#reportedMs < REPORT_MS) return;
+    this.#reportedMs = nowMs;
+    const kind = this.#kind;
+    // Reading the metrics needs no permission.
+    const isNamed = ratio >= SEARCH_RATIO && !this.#machine.auth.isEnforced;
+    this.#gauge.set({ ratio, kind, owner: isNamed ? this.#ownerOf(kind) : '' });
+    if (!this.isLow || nowMs - this.#warnedMs < WARNING_MS) return;
+    this.#warnedMs = nowMs;
+    this.#probe.log('warn', 'the stored data is filling the memory', this.logFields);
+  }
+
+  get #percent(): string {
+    return `${Math.round(100 * this.ratio)}%`;
+  }
+
+  get #kind(): StateKind {
+    const shares = this.#machine.footprints.map(({ kind, footprint }) => {
+      return { kind, share: memoryShare(this.#capacity, footprint) };
+    });
+    return shares.reduce((largest, one) => (one.share > largest.share ? one : largest)).kind;
+  }
+
+  #ownerOf(kind: StateKind): string {
+    return escapeBytes(fromByteString(this.#prefix.of(kind)));
+  }
+}
