@@ -153,7 +153,7 @@ export function buildConfig(given: Settings, problems: ConfigProblems): NodeConf
     featureGates: gates,
     memoryLimit,
     memory: memberBudget(memoryLimit),
-    memoryCapacity: memberCapacity(hardLimits()),
+    memoryCapacity: memberCapacity(hardLimits(), memoryLimit),
     dataDir,
     derivedIdentity: identity,
     auth: readAuthConfig(read, problems),

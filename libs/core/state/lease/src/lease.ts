@@ -2,11 +2,11 @@
 import { type ByteString, type HeapItem, MAP_ENTRY_BYTES, STRING_BYTES } from '@conclave/base';
 import type { LeaseView } from './types.js';
 
-/** The object, its ID, its deadlines and its entries in the leader's queues. Any member can become the leader. */
-const LEASE_BYTES = 250 + MAP_ENTRY_BYTES;
+/** The object, its ID, its deadlines and its entries in the map and the expiry queue. */
+const LEASE_BYTES = 178 + MAP_ENTRY_BYTES;
 const SET_BYTES = 130;
 /** An entry takes 20 bytes, and the table is between half full and full. */
-const SET_ENTRY_BYTES = 30;
+const SET_ENTRY_BYTES = 28;
 
 const NO_KEYS: readonly ByteString[] = Object.freeze([]);
 

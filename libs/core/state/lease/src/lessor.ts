@@ -41,6 +41,9 @@ const SCANS_PER_CHECKPOINT = 4;
 /** The number of leases that a new primary adopts per step, which takes about 2 ms. */
 const ADOPTIONS_PER_STEP = 5_000;
 
+/** The memory of a scheduled checkpoint. */
+const CHECKPOINT_BYTES = 76;
+
 /** A promotion whose deadlines have not all been assigned yet. */
 interface Promotion {
   readonly nowMs: number;
@@ -87,7 +90,7 @@ export class Lessor implements Leases {
   }
 
   get heapBytes(): number {
-    return this.#heapBytes;
+    return this.#heapBytes + CHECKPOINT_BYTES * this.#checkpoints.size;
   }
 
   get primary(): boolean {

@@ -16,6 +16,8 @@ const NODE_BYTES = 200;
 /** A directory's map, and an expiry's timer with its numbers. */
 const DIRECTORY_BYTES = 190;
 const TIMER_BYTES = 130;
+/** V8 uses two bytes for each character of a string that has one of these. */
+const TWO_BYTE = /[\u0100-\uffff]/;
 
 export interface TreeChanges {
   /** Removed directories. The rows of their subtrees must be deleted before any are written. */
@@ -30,10 +32,11 @@ export class NodeTree {
   #cleared: string[] = [];
   #written = new Set<string>();
   #bytes = 0;
-  #directories = 0;
+  /** The memory of directories and of two-byte strings, which `bytes` omits. */
+  #extraBytes = 0;
 
   get heapBytes(): number {
-    return this.#bytes + DIRECTORY_BYTES * this.#directories + TIMER_BYTES * this.#timers.size;
+    return this.#bytes + this.#extraBytes + TIMER_BYTES * this.#timers.size;
   }
 
   /** The size that the fixed limit on v2 keys applies to. */
@@ -143,13 +146,14 @@ export class NodeTree {
   reset(): void {
     this.root.children?.clear();
     this.#timers.clear();
-    this.#bytes = this.#directories = 0;
+    this.#bytes = this.#extraBytes = 0;
     this.takeChanges();
   }
 
   #count(node: V2Node, sign: 1 | -1): void {
     this.#bytes += sign * (NODE_BYTES + node.name.length + node.value.length);
-    if (node.isDir) this.#directories += sign;
+    if (node.isDir) this.#extraBytes += sign * DIRECTORY_BYTES;
+    else if (TWO_BYTE.test(node.value)) this.#extraBytes += sign * node.value.length;
   }
 
   #forget(node: V2Node): void {

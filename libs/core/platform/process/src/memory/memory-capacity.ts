@@ -2,8 +2,19 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { MemoryCapacity } from '@conclave/base';
+import { type MemoryLimit, memberBudget } from './memory-budget.js';
 
 const MIB = 2 ** 20;
+/** The anonymous memory of an idle member. */
+const IDLE_MEMBER_BYTES = 48 * MIB;
+/** For requests in progress, a compaction's hash and the allocator's free space. */
+const WORKING_SHARE = 0.04;
+/** With less free heap, V8 spends most of its time on collections, and then ends the process. */
+const HEAP_SHARE = 0.88;
+/** The program, the objects of the caches and the requests in progress. */
+const OTHER_HEAP_BYTES = 25 * MIB;
+/** Even a server whose limit is too low for its caches accepts a little. */
+const CAPACITY_BYTES_MIN = 16 * MIB;
 
 export interface HardLimits {
   /** The limit of the container, or else the machine's memory. */
@@ -18,8 +29,28 @@ export function hardLimits(): HardLimits {
   };
 }
 
-export function memberCapacity(limits: HardLimits): MemoryCapacity {
-  return { heapBytes: heapCapacity(limits), totalBytes: 0.8 * limits.totalBytes - 80 * MIB };
+/** A `configured` limit can only raise the capacity, by making the caches smaller. */
+export function memberCapacity(limits: HardLimits, configured?: MemoryLimit): MemoryCapacity {
+  const { totalBytes } = limits;
+  const cacheBytes = Math.min(
+    steadyBytes({ bytes: totalBytes, source: 'cgroup' }),
+    configured === undefined ? Infinity : steadyBytes(configured),
+  );
+  const freeBytes = (1 - WORKING_SHARE) * totalBytes - IDLE_MEMBER_BYTES - cacheBytes;
+  return { heapBytes: heapCapacity(limits), totalBytes: Math.max(CAPACITY_BYTES_MIN, freeBytes) };
+}
+
+/** The parts of a member's budget that a steady load fills. */
+function steadyBytes(limit: MemoryLimit): number {
+  const budget = memberBudget(limit);
+  return (
+    budget.storeCacheBytes +
+    budget.engineBytes +
+    budget.raftCacheBytes +
+    budget.unwrittenStateBytes +
+    budget.youngGenerationBytes +
+    budget.oldGenerationGrowthBytes
+  );
 }
 
 export function gatewayCapacity(limits: HardLimits): MemoryCapacity {
@@ -27,5 +58,5 @@ export function gatewayCapacity(limits: HardLimits): MemoryCapacity {
 }
 
 function heapCapacity({ heapBytes }: HardLimits): number {
-  return 0.85 * heapBytes - 30 * MIB;
+  return Math.max(CAPACITY_BYTES_MIN, HEAP_SHARE * heapBytes - OTHER_HEAP_BYTES);
 }

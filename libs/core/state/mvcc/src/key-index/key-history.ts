@@ -48,7 +48,7 @@ const NONE = -1;
 /** The numbers per entry in `#older`. */
 const STRIDE = 4;
 /** The object, its key's header and its entry in the index's map. */
-const RESIDENT_BYTES = 120 + STRING_BYTES + MAP_ENTRY_BYTES;
+const RESIDENT_BYTES = 112 + STRING_BYTES + MAP_ENTRY_BYTES;
 
 /** Scratch space that converts between a lease ID and two numbers. */
 const leaseId = new BigInt64Array(1);

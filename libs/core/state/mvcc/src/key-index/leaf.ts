@@ -39,7 +39,7 @@ const LINK_BYTES = 2 * OFFSET_BYTES;
 /** A full buffer grows by this part of its contents. */
 const GROWTH = 1 / 4;
 /** The object, its slots, its lowest key and its part of the branches. */
-const LEAF_HEAP_BYTES = 1_500 + TYPED_ARRAY.heapBytes;
+const LEAF_HEAP_BYTES = 1_600 + TYPED_ARRAY.heapBytes;
 
 const decoded = new PackedVersion();
 /** Holds the packed keys of any leaf while it is rewritten. */
