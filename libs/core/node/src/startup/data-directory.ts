@@ -9,6 +9,7 @@ import {
   type StartupDisk,
   openMember,
 } from '@conclave/member';
+import { KV_OPTIONS } from '@conclave/mvcc';
 import { readDirectory, findDamagedFiles, salvageDirectory } from '@conclave/storage/inspect';
 import { loadLimit, SYSTEM_SCHEDULER } from '@conclave/process';
 import {
@@ -32,6 +33,9 @@ import { refuseEtcdData } from './etcd-data.js';
 import { type MixedInspection, inspectMixed } from './mixed-directory.js';
 import { asPromise, settle } from './settle.js';
 import type { StartupFeatures } from '../node-features.js';
+
+/** An unpacked key takes about 300 bytes, so those of a small index take at most an eighth of the capacity. */
+const BYTES_PER_UNPACKED_KEY = 2_400;
 
 export class DataDirectory implements StartupDisk {
   readonly #context: StartContext;
@@ -167,6 +171,10 @@ export class DataDirectory implements StartupDisk {
         compactionBatchRows: config.compactionBatchLimit,
         cacheBytesMax: config.memory.storeCacheBytes,
         spareBytes: config.memory.spareBytes,
+        smallIndexKeys: Math.min(
+          KV_OPTIONS.smallIndexKeys,
+          config.memoryCapacity.totalBytes / BYTES_PER_UNPACKED_KEY,
+        ),
         responseBytesMax: config.memory.responseBytes,
       },
       featureSupported: hooks.featureSupported,

@@ -1,4 +1,4 @@
-import { Random } from '@conclave/base';
+import { Random, residentBytes } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import type { StoredVersion } from '../types.js';
 import { FIRST_VERSION, KeyIndex, type VersionPosition } from './key-index.js';
@@ -7,10 +7,14 @@ const seed = testSeed(process.env);
 
 /** An index, and a list of each key's versions to compare it with. */
 class Pair {
-  readonly index = new KeyIndex(50);
+  readonly index: KeyIndex;
   readonly model = new Map<string, StoredVersion[]>();
   revision = 1;
   compacted = 1;
+
+  constructor(residentMin = 50) {
+    this.index = new KeyIndex(residentMin);
+  }
 
   put(key: string, lease = 0n): void {
     const main = ++this.revision;
@@ -24,8 +28,8 @@ class Pair {
       version,
       lease,
       tombstone: false,
-      crc: -main,
-      size: main,
+      crc: -main | 0,
+      size: main % 100_000,
     });
   }
 
@@ -82,7 +86,9 @@ class Pair {
 
   #add(key: string, version: StoredVersion): void {
     if (!this.index.add(key, version)) throw new Error(`${key} rejected revision ${version.main}`);
-    this.model.set(key, [...(this.model.get(key) ?? []), version]);
+    const versions = this.model.get(key) ?? [];
+    versions.push(version);
+    this.model.set(key, versions);
   }
 }
 
@@ -150,6 +156,52 @@ describe('KeyIndex', () => {
     expect(pair.count('k10100', 'k12900', listed, 1_000)).toEqual([2_800, 1]);
     pair.put('k11000');
     expect(pair.count('k10600', 'k12900', listed, 2)).toEqual([2_300, 1]);
+  });
+
+  it(`matches a model for keys with long histories, leases and large revisions (SEED=${seed})`, () => {
+    const random = new Random(seed);
+    const pair = new Pair(2);
+    pair.revision = pair.compacted = 2 ** 31 - 6_000;
+    for (let round = 0; round < 4; round++) {
+      for (let i = 0; i < 3_000; i++) {
+        const key = `k${random.below(random.pick([1, 1, 20, 400]))}`;
+        if (random.chance(0.15)) pair.delete(key);
+        else
+          pair.put(key, round > 0 && random.chance(0.3) ? -(BigInt(random.uint32()) << 30n) : 0n);
+      }
+      const past = pair.compacted + random.below(pair.revision - pair.compacted);
+      expect(pair.count('k1', 'k7', past, 1_000)[0]).toBe(pair.expectedCount('k1', 'k7', past));
+      pair.compact(past);
+      expectSameContents(pair, random);
+    }
+  });
+
+  it.each([
+    [1, 95],
+    [3, 60],
+    [8, 45],
+    [12, 90],
+    [1_000, 22],
+  ])('with %i versions of each key, a version takes under %i bytes', (versions, bytesMax) => {
+    const pair = new Pair(0);
+    for (let i = 0; i < 6_000; i++)
+      pair.put(`/registry/pods/default/pod-${1e12 + (i % (6_000 / versions))}`);
+    expect(residentBytes(pair.index.footprint) / 6_000).toBeLessThan(bytesMax);
+  });
+
+  it('does not grow if keys are deleted and compacted at the same revision', () => {
+    const pair = new Pair(0);
+    for (let i = 0; i < 2_000; i++) pair.put(`k${i}`);
+    const before = residentBytes(pair.index.footprint);
+    const main = ++pair.revision;
+    let sub = 0;
+    const tombstone = { main, create: 0, version: 0, lease: 0n, tombstone: true, crc: 1, size: 2 };
+    pair.index.deleteRange('', null, 2_000, () => ({ ...tombstone, sub: sub++ }));
+    pair.compact(main);
+    expect([pair.index.versions, pair.index.live]).toEqual([2_000, 0]);
+    expect(residentBytes(pair.index.footprint)).toBeLessThan(1.1 * before);
+    pair.compact(main + 1);
+    expect(pair.index.size).toBe(0);
   });
 
   it('a walk stops at the end of its range, or when the visitor returns false', () => {

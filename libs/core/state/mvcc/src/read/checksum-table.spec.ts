@@ -17,10 +17,18 @@ test.each([1, 7, 100_000])('hashes revisions of any size in order, in slices of 
       return storedVersion(main, sub, main, 1, 0n, isTombstone, record);
     }),
   );
-  const table = new ChecksumTable(versions.length + 5);
-  for (const i of versions.keys()) table.add(versions[(i * STRIDE) % versions.length]!);
-  const steps = table.hash(slice);
-  let step = steps.next();
-  while (step.done !== true) step = steps.next();
-  expect(step.value).toBe(expected);
+  // The table grows, and is then reused for the later half.
+  const table = new ChecksumTable(3);
+  let hash = 0;
+  for (const half of [
+    versions.slice(0, versions.length / 2),
+    versions.slice(versions.length / 2),
+  ]) {
+    for (const i of half.keys()) table.add(half[(i * STRIDE) % half.length]!);
+    const steps = table.hash(slice);
+    let step = steps.next();
+    while (step.done !== true) step = steps.next();
+    hash = step.value;
+  }
+  expect(hash).toBe(expected);
 });

@@ -121,3 +121,21 @@ test('finds altered and missing records, even if they are cached', () => {
   at.tasks.run();
   expect(scrub(at)).toEqual({ versions: 10, damaged: ['k1@3', 'k3@9'] });
 });
+
+test(`hashing in several passes equals hashing in one (SEED=${SEED})`, () => {
+  const random = new Random(SEED);
+  // With these options, a pass covers 256 versions.
+  const at = new StoreHarness({ rangeSliceRows: 1 });
+  for (let round = 0; round < 4; round++) {
+    for (let i = 0; i < 900; i++) {
+      const key = encodeUtf8(`k${random.below(random.pick([5, 2_000]))}`);
+      at.write({ type: 'put', request: PutRequest.create({ key, value: encodeUtf8(`${i}`) }) });
+    }
+    // One revision spans several passes.
+    const range = { key: encodeUtf8('k'), rangeEnd: encodeUtf8(`k${5 + random.below(5)}`) };
+    at.write({ type: 'delete-range', request: DeleteRangeRequest.create(range) });
+    if (round === 2) at.store.compact(1_000 + random.below(1_000));
+    at.flush();
+    expect(at.hashKv(0)).toMatchObject({ hash: hashOf(at, at.engine.snapshot())[0] });
+  }
+});

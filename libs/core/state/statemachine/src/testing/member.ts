@@ -1,5 +1,12 @@
 /** A state machine on an in-memory engine, and a builder for log entries. */
-import { EMPTY_BYTES, NO_PROBE, assert, assertDefined, encodeUtf8 } from '@conclave/base';
+import {
+  EMPTY_BYTES,
+  type LoadLimit,
+  NO_PROBE,
+  assert,
+  assertDefined,
+  encodeUtf8,
+} from '@conclave/base';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import { V2Keys } from '@conclave/v2-service';
 import {
@@ -53,7 +60,7 @@ export class Member {
   }
 
   /** Loads a new state machine from the engine, as after a restart. */
-  load(): StateMachine {
+  load(loadLimit?: LoadLimit): StateMachine {
     const { sessions, clientSessions, featureSupported, hasV2 = true, ...store } = this.settings;
     const options = {
       store,
@@ -66,6 +73,7 @@ export class Member {
       scheduler: this.tasks,
       probe: NO_PROBE,
       v2: hasV2 ? new V2Keys() : undefined,
+      loadLimit,
       failed: (message) => void (this.failure = message),
     });
     let effects: string | null | undefined;

@@ -1,0 +1,48 @@
+import { STATE_SHARE_MAX, memoryShare } from '@conclave/base';
+import { loadLimit } from './load-limit.js';
+import { type HardLimits, memberCapacity } from './memory-capacity.js';
+
+const MIB = 2 ** 20;
+const limits = (totalMib: number, heapMib: number): HardLimits => ({
+  totalBytes: totalMib * MIB,
+  heapBytes: heapMib * MIB,
+});
+const CONTAINER = limits(512, 259);
+const LARGE = { heapBytes: 0, nativeBytes: 2_000 * MIB };
+
+function withUsage(before: HardLimits, afterCollection = before) {
+  let used = before;
+  return loadLimit(CONTAINER, { used: () => used, collect: () => void (used = afterCollection) });
+}
+
+test.each([
+  ['the heap is full', limits(300, 245), limits(300, 245), true],
+  ['the container is full', limits(490, 50), limits(490, 50), true],
+  ['only the estimate is too high', limits(450, 220), limits(450, 220), false],
+  ['a collection frees enough', limits(490, 245), limits(400, 200), false],
+])('if %s, the load ends: %j, %j, %s', (_, before, after, expected) => {
+  expect(withUsage(before, after).isExceeded(LARGE)).toBe(expected);
+});
+
+test('a small state is loaded, whatever else fills the process', () => {
+  expect(withUsage(limits(510, 250)).isExceeded({ heapBytes: MIB, nativeBytes: MIB })).toBe(false);
+});
+
+test.each([
+  [{ heapBytes: 0, nativeBytes: 600 * MIB }, false],
+  [{ heapBytes: 400 * MIB, nativeBytes: 0 }, true],
+])('the message names limits with which %j fits', (needed, needsHeap) => {
+  const message = withUsage(CONTAINER).describe(needed);
+  const totalMib = Number(/raise its memory limit to (\d+) MiB/.exec(message)?.[1]);
+  const heapMib = /--max-old-space-size=(\d+)/.exec(message)?.[1];
+  expect(heapMib !== undefined).toBe(needsHeap);
+  const share = memoryShare(memberCapacity(limits(totalMib, Number(heapMib ?? 259))), needed);
+  expect(share / STATE_SHARE_MAX).toBeCloseTo(0.7, 1);
+});
+
+test('--memory-limit never lowers the capacity', () => {
+  const totalWith = (mib: number): number =>
+    memberCapacity(CONTAINER, { bytes: mib * MIB, source: 'flag' }).totalBytes;
+  expect(totalWith(128)).toBeGreaterThan(memberCapacity(CONTAINER).totalBytes);
+  expect(totalWith(8_192)).toBe(memberCapacity(CONTAINER).totalBytes);
+});

@@ -1,0 +1,140 @@
+import { UNLIMITED_MEMORY, encodeUtf8 } from '@conclave/base';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { AlarmAction, AlarmType, EtcdError, KvService, MaintenanceService } from '@conclave/wire';
+import { ApiCluster, startCall } from '../testing/api-cluster.js';
+import { Bench } from '../testing/bench.js';
+
+const SMALL = { heapBytes: 20_000, totalBytes: 30_000 };
+const OK = '0 ';
+const PUT = '/etcdserverpb.KV/Put';
+const DELETE = '/etcdserverpb.KV/DeleteRange';
+const GRANT = '/etcdserverpb.Lease/LeaseGrant';
+const KEY = encodeUtf8('k');
+const refusal = (kind: string): RegExp =>
+  new RegExp(`^8 ${EtcdError.NO_SPACE}: the member's memory is \\d+% full, mostly with ${kind};`);
+
+class MemoryBench extends Bench {
+  constructor() {
+    super({ memoryCapacity: SMALL });
+    this.replica.raiseFeature(FEATURE_SUPPORTED);
+  }
+
+  /** Repeats a call until it fails, and returns the number of successes and the failure. */
+  fill(call: (i: number) => string): [number, string] {
+    for (let i = 0; i < 10_000; i++) {
+      const status = call(i);
+      if (status !== OK) return [i, status];
+    }
+    throw new Error('nothing was refused');
+  }
+
+  /** Polls, and returns the number of alarms. */
+  alarms(): number {
+    this.api.poll();
+    this.replica.tasks.run();
+    return this.replica.machine.alarms.length;
+  }
+
+  compact(): void {
+    const { store } = this.replica.machine;
+    this.ok('/etcdserverpb.KV/Compact', { revision: store.revision });
+    while (store.compactionStep()) this.replica.tasks.run();
+  }
+
+  disarm(): void {
+    const fields = { action: AlarmAction.DEACTIVATE, memberID: 10n, alarm: AlarmType.NOSPACE };
+    this.ok('/etcdserverpb.Maintenance/Alarm', fields);
+  }
+}
+
+interface Leak {
+  add(bench: MemoryBench, i: number): string;
+  remove(bench: MemoryBench, i: number): void;
+}
+
+const LEAKS: Readonly<Record<string, Leak>> = {
+  versions: { add: (bench) => bench.status(PUT, { key: KEY }), remove() {} },
+  keys: {
+    add: (bench, i) => bench.status(PUT, { key: encodeUtf8(`k${i}`) }),
+    remove: (bench, i) => bench.ok(DELETE, { key: encodeUtf8(`k${i}`) }),
+  },
+  leases: {
+    add: (bench, i) => bench.status(GRANT, { ID: BigInt(i + 1), TTL: 60 }),
+    remove: (bench, i) => bench.ok('/etcdserverpb.Lease/LeaseRevoke', { ID: BigInt(i + 1) }),
+  },
+  'users-and-roles': {
+    add: (bench, i) => bench.status('/etcdserverpb.Auth/RoleAdd', { name: `r${i}` }),
+    remove: (bench, i) => bench.ok('/etcdserverpb.Auth/RoleDelete', { role: `r${i}` }),
+  },
+};
+
+test.each(Object.entries(LEAKS))(
+  '%s raise the alarm, and can be removed under it',
+  (kind, leak) => {
+    const bench = new MemoryBench();
+    const [count, status] = bench.fill((i) => leak.add(bench, i));
+    expect([count > 50, status]).toEqual([true, expect.stringMatching(refusal(kind))]);
+    expect(bench.alarms()).toBe(1);
+    expect(bench.status(PUT, { key: KEY })).toMatch(refusal(kind));
+    bench.ok('/etcdserverpb.KV/Range', { key: KEY });
+    bench.disarm();
+    expect(bench.alarms()).toBe(1);
+    for (let i = 0; i < count; i++) leak.remove(bench, i);
+    bench.compact();
+    expect(bench.status(PUT, { key: KEY })).toBe(`8 ${EtcdError.NO_SPACE}`);
+    bench.disarm();
+    expect([bench.alarms(), leak.add(bench, count)]).toEqual([0, OK]);
+  },
+);
+
+test('a pending compaction prevents the alarm', () => {
+  const bench = new MemoryBench();
+  const { store } = bench.replica.machine;
+  bench.fill(() => bench.status(PUT, { key: KEY }));
+  bench.ok('/etcdserverpb.KV/Compact', { revision: store.revision });
+  expect(bench.alarms()).toBe(0);
+  while (store.compactionStep()) bench.replica.tasks.run();
+  store.takeOps();
+  store.opsDone();
+  expect([bench.alarms(), bench.status(PUT, { key: KEY })]).toEqual([0, OK]);
+  bench.fill(() => bench.status(PUT, { key: KEY }));
+  expect(bench.alarms()).toBe(1);
+});
+
+test('a member that cannot confirm that its state is current raises no alarm', () => {
+  const bench = new MemoryBench();
+  bench.fill(() => bench.status(PUT, { key: KEY }));
+  const propose = jest.spyOn(bench.replica, 'propose');
+  bench.replica.failure = 'timeout';
+  expect([bench.alarms(), propose.mock.calls.length]).toEqual([0, 0]);
+  bench.replica.failure = null;
+  expect(bench.alarms()).toBe(1);
+});
+
+test("a full quota has etcd's exact message, even if the memory is almost full", () => {
+  const bench = new MemoryBench();
+  while (!bench.api.context.memory.isLow) bench.ok(PUT, { key: KEY });
+  bench.size.inUse = 2 ** 31;
+  expect(bench.status(PUT, { key: KEY })).toBe(`8 ${EtcdError.NO_SPACE}`);
+});
+
+test('the smallest member raises the alarm for writes that others accept, and all stay identical', () => {
+  const cluster = new ApiCluster({ memoryCapacities: [UNLIMITED_MEMORY, UNLIMITED_MEMORY, SMALL] });
+  const put = (): string =>
+    cluster.outcome(
+      startCall(cluster.clientPort(cluster.members[0]!), KvService.put, { key: KEY }),
+    );
+  let status = 'ok';
+  for (let i = 0; status === 'ok' && i < 2_000; i++) {
+    if (i % 20 === 0) cluster.advance(100);
+    status = put();
+  }
+  expect(status).toBe(EtcdError.NO_SPACE);
+  expect(cluster.ok(MaintenanceService.alarm).alarms.map(({ memberID }) => memberID)).toEqual([3n]);
+  cluster.advance(500);
+  expect(new Set(cluster.members.map(({ running }) => running.machine.store.revision)).size).toBe(
+    1,
+  );
+  expect(cluster.members[2]!.lines).toContain('the stored data is filling the memory');
+  expect(cluster.members[0]!.lines).not.toContain('the stored data is filling the memory');
+});

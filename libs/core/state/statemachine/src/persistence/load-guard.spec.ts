@@ -1,0 +1,62 @@
+import { type Footprint, type LoadLimit, residentBytes } from '@conclave/base';
+import { LogWriter, Member } from '../testing/member.js';
+
+const KEYS = 4_000;
+
+/** Returns a member whose engine has `KEYS` keys, and possibly a lease for each. */
+function filled(leases: 'none' | 'each' | 'one'): Member {
+  const member = new Member({ compactionBatchRows: 100, smallIndexKeys: 0 });
+  const log = new LogWriter();
+  for (let i = 1; i <= KEYS; i++) {
+    const lease = leases === 'none' ? 0n : BigInt(leases === 'each' ? i : 1);
+    if (lease === BigInt(i)) member.apply(log.grant(lease));
+    member.apply(log.put(`${'service/'.repeat(10)}${i}`, 'v', lease));
+  }
+  member.write();
+  member.load();
+  return member;
+}
+
+function limitAt(bytes: number): LoadLimit & { peakBytes: number; collections: number } {
+  return {
+    peakBytes: 0,
+    collections: 0,
+    isExceeded(loaded) {
+      this.peakBytes = Math.max(this.peakBytes, residentBytes(loaded));
+      return residentBytes(loaded) > bytes;
+    },
+    collect() {
+      this.collections++;
+    },
+    describe: (needed: Footprint) => `${residentBytes(needed)}`,
+  };
+}
+
+describe.each(['none', 'each', 'one'] as const)('with leases: %s', (leases) => {
+  const member = filled(leases);
+  const bytes = residentBytes(member.machine.footprint);
+  const hash = member.hash();
+
+  test.each([0.1, 0.4, 0.6])(
+    'a limit of %d of the state fails the load with its whole size',
+    (part) => {
+      const limit = limitAt(part * bytes);
+      let neededBytes = 0;
+      try {
+        member.load(limit);
+      } catch (error) {
+        neededBytes = Number((error as Error).message);
+      }
+      expect(neededBytes / bytes).toBeGreaterThan(0.95);
+      expect(neededBytes / bytes).toBeLessThan(1.5);
+      expect(limit.collections).toBe(1);
+    },
+  );
+
+  test('a state that fits is loaded whole, also after a failed load', () => {
+    const limit = limitAt(bytes);
+    member.load(limit);
+    expect([member.hash(), limit.collections]).toEqual([hash, 0]);
+    expect(limit.peakBytes).toBeGreaterThan(bytes / 2);
+  });
+});
