@@ -228,6 +228,21 @@ test('a history read stops at a revision boundary after a few megabytes and can 
   expect(reads.length).toBeGreaterThan(1);
 });
 
+it('unchangedUntil skips only revisions that the index shows to have no event', () => {
+  for (const key of ['a', 'b', 'c', 'z', 'z', 'b', 'z']) put(key, '');
+  del('a');
+  put('z', '');
+  const until = (from: number, keysMax = 3): number =>
+    at.store.unchangedUntil({ key: 'a', end: 'd' }, from, keysMax);
+  expect([2, 5, 7, 8, 10, 20].map((from) => until(from))).toEqual([2, 7, 7, 9, 11, 20]);
+  expect(until(5, 2)).toBe(5);
+  at.store.compact(8);
+  at.compactFully();
+  expect([until(5), until(8)]).toEqual([5, 9]);
+  at.store.reset();
+  expect(until(8)).toBe(8);
+});
+
 describe('prefetch', () => {
   it('prefetches the rows of a limited range beyond keys that the transaction deletes', () => {
     for (const key of ['a', 'b', 'c', 'd']) put(key, key);

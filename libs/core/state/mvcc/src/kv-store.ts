@@ -38,7 +38,7 @@ import {
 } from './migration/live-import.js';
 import type { KeyGlob } from './ranges/key-glob.js';
 import { HashQueue, type ScrubSlice, scrubSlice } from './read/hash-read.js';
-import { HistoryRead, RecordRead } from './read/history-read.js';
+import { HistoryRead, RecordRead, unchangedUntil } from './read/history-read.js';
 import { startRange, startRead, startResponse } from './read/range-read.js';
 import { ReadTxn, WriteResponseRead } from './read/write-response.js';
 import { Overlay } from './records/overlay.js';
@@ -57,6 +57,7 @@ import type {
   HashResult,
   HistoryQuery,
   HistoryResult,
+  KeyRange,
   MvccErrorCode,
   PendingRead,
   RangeResult,
@@ -457,6 +458,10 @@ export class KvStore implements MvccStore {
 
   history(query: HistoryQuery, done: (result: HistoryResult) => void): void {
     startRead(this.#state, this.#loaded, new HistoryRead(this.#state, query, done));
+  }
+
+  unchangedUntil(range: KeyRange, from: Revision, keysMax: number): Revision {
+    return this.#loaded ? unchangedUntil(this.#state, range, from, keysMax) : from;
   }
 
   record(version: Version, key: ByteString, done: (kv: Uint8Array | null) => void): void {

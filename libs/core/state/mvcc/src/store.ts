@@ -12,6 +12,7 @@ import type {
   HashResult,
   HistoryQuery,
   HistoryResult,
+  KeyRange,
   MvccErrorCode,
   PendingRead,
   RangeResult,
@@ -133,6 +134,11 @@ export interface MvccStore {
    * The events own their bytes. Fails with `compacted` if lo < historyFloor.
    */
   history(query: HistoryQuery, done: (result: HistoryResult) => void): void;
+  /**
+   * Returns the first revision from `from` on that may have an event in `range`, using only the key
+   * index. That is `from` if it is compacted, or if the range has more than `keysMax` keys.
+   */
+  unchangedUntil(range: KeyRange, from: Revision, keysMax: number): Revision;
   /** The compact revision, or a lower one that `retainHistory` protects. It never decreases. */
   readonly historyFloor: Revision;
   /**

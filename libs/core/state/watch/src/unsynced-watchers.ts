@@ -10,15 +10,15 @@ import { type HistoryResult, type MvccEvent, type MvccStore, RangeSet } from '@c
 import { EncodedEvent } from './encoded-event.js';
 import { type BlockCache, BlockEncoder, type QueuedEvent } from './event-block.js';
 import type { HistoryRetention } from './history-retention.js';
+import { type ReadGroup, UnsyncedQueue } from './unsynced-queue.js';
 import { WatcherIndex } from './watcher-index.js';
 import { type Watcher, type WatcherState, toKeyRange } from './watcher.js';
 
 /**
  * Replays history to unsynced watchers until they are synced.
  *
- * Watchers are grouped into buckets by their next revision, and the buckets are served round-robin
- * with one bounded read each. A watcher that is far behind therefore delays neither watchers that
- * are nearly synced nor live delivery.
+ * Each read is bounded and serves a group of watchers (unsynced-queue.ts). A watcher that is far
+ * behind therefore delays neither watchers that are nearly synced nor live delivery.
  *
  * Events published during a read are buffered in `#tail` and delivered after it, so the switch to
  * live delivery has no gap. If the buffer overflows, the watchers need another read.
@@ -30,12 +30,11 @@ import { type Watcher, type WatcherState, toKeyRange } from './watcher.js';
  * `Watcher.partial`, and delivered together with the last ones.
  *
  * Invariants: at most one read is in flight, and its watchers are in `#group`. Every other unsynced
- * watcher is either in one bucket or parked on its stream.
+ * watcher is either in `#queue` or parked on its stream.
  */
 
-const BUCKET_REVISIONS = 1_000;
-/** Maximum watchers per read. Bounds the work in one event-loop iteration. */
-const GROUP_MAX = 4_096;
+/** The most keys that are examined to skip a new watcher's idle revisions. It takes about 50 µs. */
+const SKIP_KEYS_MAX = 256;
 /** Maximum events buffered during a read. */
 const TAIL_EVENTS_MAX = 10_000;
 /** Target size of a read. The revision limit adapts to the size of the previous result. */
@@ -72,8 +71,7 @@ export class UnsyncedWatchers {
   readonly #store: MvccStore;
   readonly #scheduler: Scheduler;
   readonly #host: UnsyncedWatchersHost;
-  /** In round-robin order. */
-  readonly #buckets = new Map<number, Set<Watcher>>();
+  readonly #queue = new UnsyncedQueue();
   /** Null while no read is in flight. */
   #group: WatcherIndex | null = null;
   #members: Watcher[] = [];
@@ -100,6 +98,16 @@ export class UnsyncedWatchers {
     this.#rows = Math.min(FIRST_ROWS, options.historyRowsMax);
   }
 
+  /** Like `add`, for a new watcher. If its range has few keys, it skips to their first change. */
+  join(watcher: Watcher): void {
+    const { published } = this.#host;
+    // Examining more keys than there are revisions to skip would cost more than it saves.
+    const keysMax = Math.min(published - watcher.next, SKIP_KEYS_MAX);
+    const changed = this.#store.unchangedUntil(watcher.range, watcher.next, keysMax);
+    watcher.next = Math.min(changed, published);
+    this.add(watcher);
+  }
+
   /** Queues an unsynced watcher for a read, or parks it if its stream's outbox is full. */
   add(watcher: Watcher): void {
     assert(
@@ -111,16 +119,7 @@ export class UnsyncedWatchers {
       watcher.stream.parked.add(watcher);
       return;
     }
-    // Watchers inside a revision do not wait for others that have yet to start it.
-    const { partial } = watcher;
-    const number = partial === null ? Math.floor(watcher.next / BUCKET_REVISIONS) : -partial.sub;
-    let bucket = this.#buckets.get(number);
-    if (bucket === undefined) {
-      bucket = new Set();
-      this.#buckets.set(number, bucket);
-    }
-    bucket.add(watcher);
-    watcher.bucket = bucket;
+    this.#queue.add(watcher, this.#host.published);
     this.#schedule();
   }
 
@@ -128,8 +127,7 @@ export class UnsyncedWatchers {
   remove(watcher: Watcher): void {
     watcher.partial = null;
     watcher.stream.parked.delete(watcher);
-    watcher.bucket?.delete(watcher);
-    watcher.bucket = null;
+    this.#queue.remove(watcher);
     if (watcher.index !== null) {
       assert(watcher.index === this.#group, 'an unsynced watcher is only in the index of its read');
       watcher.index.remove(watcher);
@@ -160,12 +158,8 @@ export class UnsyncedWatchers {
 
   /** Cancels the queued watchers whose next revision has been compacted, and is not retained. */
   cancelCompacted(compactRevision: Revision): void {
-    for (const [number, bucket] of this.#buckets) {
-      if (number * BUCKET_REVISIONS >= compactRevision) continue;
-      for (const watcher of bucket) {
-        if (this.#isLost(watcher, compactRevision))
-          this.#host.onCompacted(watcher, compactRevision);
-      }
+    for (const watcher of this.#queue.watchers()) {
+      if (this.#isLost(watcher, compactRevision)) this.#host.onCompacted(watcher, compactRevision);
     }
   }
 
@@ -173,56 +167,26 @@ export class UnsyncedWatchers {
   restart(): void {
     this.#epoch++;
     for (const watcher of this.#endRead()) this.add(watcher);
+    this.#schedule();
   }
 
   #schedule(): void {
-    if (this.#scheduled || this.#group !== null || this.#buckets.size === 0) return;
+    if (this.#scheduled || this.#group !== null || this.#queue.bucketCount === 0) return;
     this.#scheduled = true;
     this.#scheduledAt = this.#host.published;
     const read = (): void => {
       this.#scheduled = false;
-      if (this.#group === null) this.#readNextBucket();
+      const group = this.#group === null ? this.#queue.take(this.#rows) : null;
+      if (group !== null) this.#read(group);
     };
     if (this.#urgentReadsLeft > 0) this.#scheduler.yieldTo(read);
     else yieldToBackground(this.#scheduler, read);
   }
 
-  /** Starts a read for the next bucket that has watchers whose outbox is not full. */
-  #readNextBucket(): void {
-    for (const [number, bucket] of this.#buckets) {
-      this.#buckets.delete(number);
-      const members = this.#takeMembers(bucket);
-      if (bucket.size > 0) this.#buckets.set(number, bucket);
-      if (members.length === 0) continue;
-      this.#read(members);
-      return;
-    }
-  }
-
-  #takeMembers(bucket: Set<Watcher>): Watcher[] {
-    const members: Watcher[] = [];
-    for (const watcher of bucket) {
-      if (members.length === GROUP_MAX) break;
-      bucket.delete(watcher);
-      watcher.bucket = null;
-      if (watcher.stream.outbox.full) watcher.stream.parked.add(watcher);
-      else members.push(watcher);
-    }
-    return members;
-  }
-
-  #read(members: Watcher[]): void {
+  #read({ members, lo, sub }: ReadGroup): void {
     const group = new WatcherIndex();
-    let lo = Number.MAX_SAFE_INTEGER;
-    let sub = 0;
-    let prevKv = false;
-    for (const watcher of members) {
-      group.add(watcher);
-      const nextSub = watcher.partial?.sub ?? 0;
-      if (watcher.next < lo || (watcher.next === lo && nextSub < sub)) sub = nextSub;
-      if (watcher.next < lo) lo = watcher.next;
-      if (watcher.prevKv) prevKv = true;
-    }
+    for (const watcher of members) group.add(watcher);
+    const prevKv = members.some((watcher) => watcher.prevKv);
     this.#group = group;
     this.#members = members;
     this.#tail = [];
@@ -237,6 +201,7 @@ export class UnsyncedWatchers {
       if (epoch !== this.#epoch) return;
       if (result.ok) this.#deliver(result, lo, revision, prevKv);
       else this.#compacted(result.compactRevision);
+      this.#queue.rotate();
       this.#schedule();
     });
   }
@@ -333,7 +298,7 @@ export class UnsyncedWatchers {
   /** Decides whether the next read is urgent, after one that advanced by `progress` revisions. */
   #checkPace(progress: number): void {
     // Buckets take turns, so each one sees the writes of a whole round.
-    const written = (this.#host.published - this.#scheduledAt) * (this.#buckets.size + 1);
+    const written = (this.#host.published - this.#scheduledAt) * this.#queue.bucketCount;
     if (written * CATCH_UP_RATIO > progress) this.#urgentReadsLeft = URGENT_READS;
     else if (this.#urgentReadsLeft > 0) this.#urgentReadsLeft--;
   }

@@ -19,7 +19,7 @@ import {
 import { RangeSet } from '../ranges/key-range.js';
 import { failureText } from '../records/record-store.js';
 import { type StoreState, historyFloor } from '../state.js';
-import type { HistoryEvent, HistoryQuery, HistoryResult, Version } from '../types.js';
+import type { HistoryEvent, HistoryQuery, HistoryResult, KeyRange, Version } from '../types.js';
 import type { ActiveRead } from './active-reads.js';
 
 // Reads past events in a set of key ranges for unsynced watchers. The result contains complete
@@ -160,6 +160,23 @@ export class HistoryRead implements ActiveRead {
       else records.yieldTo(epoch, () => this.#previous(to, next));
     });
   }
+}
+
+/** See `MvccStore.unchangedUntil`. */
+export function unchangedUntil(
+  state: StoreState,
+  { key, end }: KeyRange,
+  from: Revision,
+  keysMax: number,
+): Revision {
+  if (from < historyFloor(state) || from > state.revision) return from;
+  let first = state.revision + 1;
+  const rest = state.index.walk(key, end, keysMax, (history) => {
+    const at = history.lowerBound(from, 0);
+    if (at < history.length) first = Math.min(first, history.mainAt(at));
+    return first > from;
+  });
+  return rest === null ? first : from;
 }
 
 // Scans stored versions in revision order, one page per event-loop iteration. It reads from the

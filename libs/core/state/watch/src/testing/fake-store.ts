@@ -28,7 +28,14 @@ export interface FakeWrite {
 
 export type WatchedStore = Pick<
   MvccStore,
-  'revision' | 'compactRevision' | 'gaps' | 'history' | 'record' | 'historyFloor' | 'retainHistory'
+  | 'revision'
+  | 'compactRevision'
+  | 'gaps'
+  | 'history'
+  | 'unchangedUntil'
+  | 'record'
+  | 'historyFloor'
+  | 'retainHistory'
 >;
 
 export class FakeStore implements WatchedStore {
@@ -131,6 +138,12 @@ export class FakeStore implements WatchedStore {
       done({ ok: true, events, next });
     });
   };
+
+  unchangedUntil(range: KeyRange, from: Revision, keysMax: number): Revision {
+    if ([...this.#latest.keys()].filter((key) => inRange(key, range)).length > keysMax) return from;
+    const first = this.events.find(({ key, main }) => main >= from && inRange(key, range));
+    return first?.main ?? Math.max(from, this.revision + 1);
+  }
 
   readonly record: MvccStore['record'] = (version, key, done) => {
     this.recordReads++;
