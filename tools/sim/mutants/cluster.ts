@@ -94,8 +94,8 @@ export const CLUSTER: Mutant[] = [
     also: [
       {
         file: 'libs/core/state/watch/src/unsynced-watchers.ts',
-        find: 'if (number * BUCKET_REVISIONS >= compactRevision) continue;',
-        replace: 'continue;',
+        find: 'for (const watcher of this.#queue.watchers()) {',
+        replace: 'for (const watcher of [] as Watcher[]) {',
       },
       {
         file: 'libs/core/state/watch/src/watch-dispatcher.ts',

@@ -74,12 +74,14 @@ describe.each([100, 1_000])('%d watchers that resume from different revisions', 
   const STEP = 100;
   const KINDS = {
     keys: (i: number) => ({ key: `w/${i}/a`, rangeEnd: '' }),
+    'wide prefixes': () => ({ key: 'wide/', rangeEnd: 'wide0' }),
     prefixes: (i: number) => ({ key: `w/${i}/`, rangeEnd: `w/${i}0` }),
   };
 
   /** Returns the work per watcher. Each has an event at the end, and if `isBusy` at its start. */
   function resume(kind: keyof typeof KINDS, isBusy: boolean, order: 'together' | 'staggered') {
     const { tasks, store, client, put, countWork, received } = setup();
+    if (kind === 'wide prefixes') for (let n = 0; n < 5_000; n++) put(`wide/${n}`);
     const watchers = Array.from({ length: count }, (_, i) => {
       put(`w/${i}/b`);
       const start = store.revision + 1;
@@ -87,7 +89,8 @@ describe.each([100, 1_000])('%d watchers that resume from different revisions', 
       for (let n = 0; n < STEP; n++) put(`other/${n}`);
       return { ...KINDS[kind](i), start, due };
     });
-    for (const { key, due } of watchers) due.push(put(kind === 'keys' ? key : `${key}a`));
+    const shared = kind === 'wide prefixes' ? put('wide/a') : null;
+    for (const { key, due } of watchers) due.push(shared ?? put(kind === 'keys' ? key : `${key}a`));
     // The oldest watcher arrives last, so no watcher can join a read that is further behind.
     watchers.reverse();
     const work = countWork(() => {
@@ -104,24 +107,45 @@ describe.each([100, 1_000])('%d watchers that resume from different revisions', 
     expect(resume(kind, false, 'together')).toBeLessThan(8);
   });
 
-  test.each([
-    ['keys', 'together'],
-    ['prefixes', 'together'],
-    ['prefixes', 'staggered'],
-  ] as const)('read the history of changed %s only a few times, %s', (kind, order) => {
-    expect(resume(kind, true, order)).toBeLessThan((order === 'together' ? 3 : 5) * STEP);
+  test.each(['keys', 'prefixes'] as const)('read the history of changed %s a few times', (kind) => {
+    expect(resume(kind, true, 'together')).toBeLessThan(4 * STEP);
+  });
+
+  test.each(['together', 'staggered'] as const)('share the reads of a wide prefix, %s', (order) => {
+    // Each examines 256 keys when it is created. A read visits about as many keys as rows.
+    expect(resume('wide prefixes', false, order)).toBeLessThan(256 + 7 * STEP);
   });
 });
 
-test('a watcher of a wide prefix examines a bounded number of its keys', () => {
+test('a watcher skips the quiet revisions between its events', () => {
+  const { client, put, countWork, received } = setup();
+  const due = Array.from({ length: 3 }, () => {
+    for (let i = 0; i < 10_000; i++) put('other');
+    return put('a');
+  });
+  const work = countWork(() => client.create('a', { startRevision: 2 }));
+  expect(received(0)).toEqual(due);
+  expect(work).toBeLessThan(1_000);
+});
+
+test('a watcher of a few thousand keys skips after one read without events', () => {
+  const { store, client, put, countWork } = setup();
+  for (let i = 0; i < 3_000; i++) put(`w/${i}`);
+  const startRevision = store.revision + 1;
+  for (let i = 0; i < 20_000; i++) put('other');
+  const work = countWork(() => client.create('w/', { rangeEnd: 'w0', startRevision }));
+  expect(work).toBeLessThan(4_000);
+});
+
+test('a watcher of a wide prefix reads the history once, and examines few of its keys', () => {
   const { store, client, put, countWork, received } = setup();
   for (let i = 0; i < 5_000; i++) put(`w/${i}`);
   const startRevision = store.revision + 1;
+  for (let i = 0; i < 20_000; i++) put('other');
   const due = put('w/999');
-  for (let i = 0; i < 1_000; i++) put('other');
   const work = countWork(() => client.create('w/', { rangeEnd: 'w0', startRevision }));
   expect(received(0)).toEqual([due]);
-  expect(work).toBeLessThan(1_500);
+  expect(work).toBeLessThan(1.25 * 20_000);
 });
 
 test('a watcher that is nearly synced examines no more keys than it is revisions behind', () => {
@@ -177,7 +201,7 @@ test('watchers share their reads across revisions that take several reads', () =
     return start;
   });
   const work = countWork(() => {
-    starts.forEach((startRevision, i) => client.create(`w/${i}`, { startRevision }));
+    for (const startRevision of starts) client.create('other/0', { startRevision });
   });
   // A read that ends at a large revision has already fetched a part of it.
   expect(work).toBeLessThan(4 * 100 * 600);

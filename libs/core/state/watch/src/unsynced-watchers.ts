@@ -20,6 +20,8 @@ import { type Watcher, type WatcherState, toKeyRange } from './watcher.js';
  * Each read is bounded and serves a group of watchers (unsynced-queue.ts). A watcher that is far
  * behind therefore delays neither watchers that are nearly synced nor live delivery.
  *
+ * A watcher of few keys skips the revisions in which the key index shows no change of them.
+ *
  * Events published during a read are buffered in `#tail` and delivered after it, so the switch to
  * live delivery has no gap. If the buffer overflows, the watchers need another read.
  *
@@ -33,8 +35,12 @@ import { type Watcher, type WatcherState, toKeyRange } from './watcher.js';
  * watcher is either in `#queue` or parked on its stream.
  */
 
-/** The most keys that are examined to skip a new watcher's idle revisions. It takes about 50 µs. */
+/** The keys that are examined to skip, for a new watcher or for all of a read. About 2% of a read. */
 const SKIP_KEYS_MAX = 256;
+/** The same after a read without events, when a skip is likely to succeed. Cheaper than a read. */
+const QUIET_SKIP_KEYS_MAX = 4_096;
+/** With more watchers, each share is too small for the store to rule out a wide range by counting. */
+const QUIET_SKIP_WATCHERS_MAX = 8;
 /** Maximum events buffered during a read. */
 const TAIL_EVENTS_MAX = 10_000;
 /** Target size of a read. The revision limit adapts to the size of the previous result. */
@@ -98,13 +104,15 @@ export class UnsyncedWatchers {
     this.#rows = Math.min(FIRST_ROWS, options.historyRowsMax);
   }
 
-  /** Like `add`, for a new watcher. If its range has few keys, it skips to their first change. */
-  join(watcher: Watcher): void {
+  /** Like `add`, but if the watcher's range has at most `keysMax` keys, it skips to their next change. */
+  skipAndAdd(watcher: Watcher, keysMax = SKIP_KEYS_MAX): void {
     const { published } = this.#host;
     // Examining more keys than there are revisions to skip would cost more than it saves.
-    const keysMax = Math.min(published - watcher.next, SKIP_KEYS_MAX);
-    const changed = this.#store.unchangedUntil(watcher.range, watcher.next, keysMax);
-    watcher.next = Math.min(changed, published);
+    const keys = Math.min(published - watcher.next, keysMax);
+    if (keys > 0) {
+      const changed = this.#store.unchangedUntil(watcher.range, watcher.next, keys);
+      watcher.next = Math.min(changed, published);
+    }
     this.add(watcher);
   }
 
@@ -225,7 +233,8 @@ export class UnsyncedWatchers {
       reached = Math.max(next, this.#host.published + 1);
     }
     const members = this.#endRead();
-    for (const watcher of members) this.#advance(watcher, reached);
+    const advancing = members.filter((watcher) => watcher.next < reached).length;
+    for (const watcher of members) this.#advance(watcher, reached, advancing);
   }
 
   /** Ends a read that covered only the changes of `revision` before `sub`. */
@@ -247,7 +256,7 @@ export class UnsyncedWatchers {
   }
 
   /** Rechecks the watcher's state, because sending can close streams or drain outboxes. */
-  #advance(watcher: Watcher, reached: Revision): void {
+  #advance(watcher: Watcher, reached: Revision, advancing: number): void {
     let events: readonly QueuedEvent[] | null = takeNewEvents(watcher);
     if (watcher.state !== 'unsynced') return;
     const held = reached > watcher.next ? (watcher.partial?.blocks ?? []) : [];
@@ -258,13 +267,17 @@ export class UnsyncedWatchers {
       watcher.stream.parked.add(watcher);
       return;
     }
-    if (reached > watcher.next) watcher.partial = null;
+    const hasAdvanced = reached > watcher.next;
+    if (hasAdvanced) watcher.partial = null;
     watcher.next = Math.max(watcher.next, reached);
     // The header has the last revision that the watcher has fully received, not the current one.
     if (events !== null) this.#host.deliver(watcher, reached - 1, events);
     // Sending may have closed the stream.
     if ((watcher.state as WatcherState) !== 'unsynced') return;
+    const isQuiet = events === null && advancing <= QUIET_SKIP_WATCHERS_MAX;
+    const keysMax = isQuiet ? QUIET_SKIP_KEYS_MAX : SKIP_KEYS_MAX;
     if (watcher.next > this.#host.published) this.#host.synced(watcher);
+    else if (hasAdvanced) this.skipAndAdd(watcher, Math.floor(keysMax / advancing));
     else this.add(watcher);
   }
 

@@ -293,7 +293,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     } else if (watcher.next < oldest) this.#compact(watcher, oldest);
     else {
       this.#markUnsynced(watcher);
-      this.#unsynced.join(watcher);
+      this.#unsynced.skipAndAdd(watcher);
     }
   }
 

@@ -162,6 +162,9 @@ export class HistoryRead implements ActiveRead {
   }
 }
 
+/** Counting examines the leaves at both ends of a range, so it pays only before a longer walk. */
+const COUNT_ABOVE_KEYS = 256;
+
 /** See `MvccStore.unchangedUntil`. */
 export function unchangedUntil(
   state: StoreState,
@@ -170,8 +173,10 @@ export function unchangedUntil(
   keysMax: number,
 ): Revision {
   if (from < historyFloor(state) || from > state.revision) return from;
-  let first = state.revision + 1;
-  const rest = state.index.walk(key, end, keysMax, (history) => {
+  const { index, revision } = state;
+  if (keysMax > COUNT_ABOVE_KEYS && index.count(key, end, revision, 2).count > keysMax) return from;
+  let first = revision + 1;
+  const rest = index.walk(key, end, keysMax, (history) => {
     const at = history.lowerBound(from, 0);
     if (at < history.length) first = Math.min(first, history.mainAt(at));
     return first > from;
