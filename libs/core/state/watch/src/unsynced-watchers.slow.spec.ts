@@ -194,17 +194,19 @@ test('a large revision does not delay a watcher that starts after it', () => {
 
 test('watchers share their reads across revisions that take several reads', () => {
   const { client, put, deletePrefix, countWork } = setup();
-  const starts = Array.from({ length: 100 }, (_, i) => {
-    const start = put(`w/${i}`);
+  for (let n = 0; n < 5_000; n++) put(`wide/${n}`);
+  const starts = Array.from({ length: 100 }, () => {
+    const start = put('a');
     for (let n = 0; n < 300; n++) put(`other/${n}`);
     deletePrefix('other');
     return start;
   });
   const work = countWork(() => {
-    for (const startRevision of starts) client.create('other/0', { startRevision });
+    for (const startRevision of starts)
+      client.create('wide/', { rangeEnd: 'wide0', startRevision });
   });
-  // A read that ends at a large revision has already fetched a part of it.
-  expect(work).toBeLessThan(4 * 100 * 600);
+  // The history has 100 * 600 rows. A read that ends before a large revision wastes a page.
+  expect(work).toBeLessThan(6 * 100 * 600);
 });
 
 test('queued watchers continue if a snapshot abandons a read whose watchers were canceled', () => {
