@@ -42,8 +42,10 @@ slowTest(
 slowTest(
   'expected failure: two voters cannot lose one until the addition of a third is durably committed',
   () => {
-    const { message } = cluster.runScenario(cluster.drawScenario(1001, {}));
-    expect(message).toMatch(/until all members follow one leader; .*m2 down, .*m4 starting/);
+    const name = '../known-failures/l2-voter-lost-while-a-third-is-added.json';
+    const scenario = JSON.parse(fs.readFileSync(path.join(DIRECTORY, name), 'utf8'));
+    const { message } = cluster.runScenario(scenario);
+    expect(message).toMatch(/until all members follow one leader; .*m3 down, .*m4 starting/);
   },
   180_000,
 );
