@@ -35,6 +35,10 @@ export class EventWindow {
   #rowsFrom = 1;
   #rowsTo = 0;
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   get start(): number {
     return this.#start;
   }

@@ -8,9 +8,10 @@ import { restoreV2Event, restoreV2Head, restoreV2Node, takeV2Ops, v2Rows } from 
 export class V2Keys implements V2State {
   readonly store = new V2Store();
 
-  /** The window of events has a fixed bound, and no request can empty it, so it does not count. */
+  /** No request empties the window of events, so it counts only as far as deleting keys can undo that. */
   get footprint(): Footprint {
-    return { heapBytes: this.store.tree.heapBytes, nativeBytes: 0 };
+    const { heapBytes } = this.store.tree;
+    return { heapBytes, nativeBytes: Math.min(heapBytes, this.store.window.bytes) };
   }
 
   prepare(request: V2Request): boolean {
