@@ -22,6 +22,8 @@ export const METRICS_READ = [
   'conclave_backup_last_',
   'conclave_event_loop_delay_seconds',
   'conclave_feed_',
+  'conclave_gateway_memory_usage_ratio',
+  'conclave_memory_usage_ratio',
   'conclave_overloaded',
   'conclave_recent_',
   'conclave_server_auto_compaction_enabled',

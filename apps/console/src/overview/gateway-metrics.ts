@@ -9,8 +9,8 @@ export function useGatewayMetrics(): MetricsText | null {
     fetch(new URL('../metrics', document.baseURI), { signal })
       .then(async (response) => {
         const text = response.ok ? await response.text() : '';
-        // These are read only once, whereas members keep reporting the overload of a gateway.
-        const found = new MetricsText(text.replace(/^conclave_overloaded.*/gm, ''));
+        // These are read only once, whereas members keep reporting a gateway's overload and memory.
+        const found = new MetricsText(text.replace(/^conclave_(overloaded|memory_usage).*/gm, ''));
         setMetrics(found.isOfMember ? null : found);
       })
       // Metrics may be served on a separate port.

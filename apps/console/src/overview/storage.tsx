@@ -3,8 +3,8 @@ import {
   type ClusterFacts,
   formatBinaryBytes,
   highestQuotaUsage,
-  isLowOnSpace,
   memberDisplayName,
+  spaceRemedy,
 } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import type { VNode } from 'preact';
@@ -116,10 +116,11 @@ interface SpaceProps {
  * The alarm stays active after space is freed. Offers to disarm it, or to reclaim space if that is
  * still needed.
  */
-export function SpaceButton({ facts, done }: SpaceProps): VNode {
+export function SpaceButton({ facts, done }: SpaceProps): VNode | null {
   const [isOpen, open, close] = useOpen(done);
-  if (!isOpen && isLowOnSpace(facts.members, []))
-    return <ReclaimSpaceButton facts={facts} done={done} />;
+  const remedy = isOpen ? 'disarm' : spaceRemedy(facts.members);
+  if (remedy === null) return null;
+  if (remedy === 'reclaim') return <ReclaimSpaceButton facts={facts} done={done} />;
   return (
     <>
       <button class="small main" onClick={open}>
@@ -159,7 +160,8 @@ function AlarmDialog({ done }: Pick<SpaceProps, 'done'>): VNode {
       action={{ name: 'Disarm alarm', run: disarm }}
     >
       <p>
-        Storage usage is below the quota. Disarm the alarm so that the cluster accepts writes again.
+        Storage usage is below the quota, and the data fits into memory. Disarm the alarm so that
+        the cluster accepts writes again.
       </p>
     </Dialog>
   );
@@ -184,7 +186,7 @@ function ReclaimSpaceDialog({ facts, done }: SpaceProps): VNode {
       </p>
       <p class="muted">
         If you need more space, delete unused keys or restart the members with a larger{' '}
-        <code>--quota-backend-bytes</code>.
+        <code>--quota-backend-bytes</code> or, if their memory is full, a higher memory limit.
       </p>
     </Dialog>
   );

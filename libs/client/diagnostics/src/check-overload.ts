@@ -1,6 +1,6 @@
 /** Checks whether servers are rejecting requests that they cannot serve in time. */
 import { BUSIEST_CLIENT_METRIC, escapeText } from '@conclave/base';
-import { type ClusterFacts, type Finding, serversOf } from './facts.js';
+import { type ClusterFacts, type Finding, gatewayDisplayName, serversOf } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
 import { listOf } from './wording.js';
 
@@ -30,9 +30,7 @@ function busiestClients(facts: ClusterFacts): BusiestClient[] {
   const all = serversOf(facts).flatMap(({ name, metrics }) =>
     (metrics?.all(BUSIEST_CLIENT_METRIC) ?? []).map(({ labels, value: share }) => {
       const { gateway = '', client = '', type = '' } = labels;
-      // The label is "NAME at ADDRESS", and the default name is "gateway".
-      const label = escapeText(gateway).replace(/^gateway /, '');
-      const server = gateway === '' ? name : `the gateway ${label}`;
+      const server = gateway === '' ? name : gatewayDisplayName(gateway);
       return { server, isRelayed: gateway !== '', client, type, share };
     }),
   );

@@ -1,4 +1,4 @@
-/** Checks the storage quota, data consistency, backups, leases and watches. */
+/** Checks the storage quota, memory, data consistency, backups, leases and watches. */
 import { escapeText, formatBytes } from '@conclave/base';
 import { AlarmType } from '@conclave/wire';
 import {
@@ -14,6 +14,7 @@ import { type Advice, advice } from './advice/advice.js';
 import { checkBackups } from './check-backups.js';
 import { checkCorruption } from './check-corruption.js';
 import { checkDiscovery } from './check-discovery.js';
+import { checkStateMemory, lowStateMemory } from './check-state-memory.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { mostCurrent, parseStatusErrors } from './member-state.js';
 import { formatBinaryBytes, plural } from './wording.js';
@@ -38,8 +39,10 @@ export function checkState(given: ClusterFacts): readonly Finding[] {
   const current = mostCurrent(given.members);
   const alarms = given.alarms ?? (current === undefined ? null : parseStatusErrors(current).alarms);
   const facts = { ...given, alarms };
+  const isMemoryAlarm = hasAlarm(alarms) && isMemoryFuller(facts.members);
   return [
-    ...checkSpace(facts),
+    ...checkSpace(facts, hasAlarm(alarms) && !isMemoryAlarm),
+    ...checkStateMemory(facts, isMemoryAlarm),
     ...checkCompaction(facts),
     ...checkCorruption(facts),
     ...(facts.isHashIncomplete ? [HASH_SKIPPED] : []),
@@ -82,21 +85,42 @@ function hasAlarm(alarms: ClusterFacts['alarms']): boolean {
   return alarms?.some(({ alarm }) => alarm === AlarmType.NOSPACE) ?? false;
 }
 
-/** Reports whether the NOSPACE alarm is active or a member is close to its quota. */
+/** An alarm does not record its cause, so it is attributed to the limit that is closer. */
+function isMemoryFuller(members: readonly MemberFacts[]): boolean {
+  const [memory, space] = [lowStateMemory(members), highestQuotaUsage(members)];
+  return memory !== null && (space === null || memory.ratio > usedFraction(space));
+}
+
+function isNearQuota(members: readonly MemberFacts[]): boolean {
+  const fullest = highestQuotaUsage(members);
+  return fullest !== null && usedFraction(fullest) >= QUOTA_WARNING_FRACTION;
+}
+
+/** Reports whether the NOSPACE alarm is active, or a member is close to its quota or its memory limit. */
 export function isLowOnSpace(
   members: readonly MemberFacts[],
   alarms: ClusterFacts['alarms'],
 ): boolean {
-  const fullest = highestQuotaUsage(members);
-  return hasAlarm(alarms) || (fullest !== null && usedFraction(fullest) >= QUOTA_WARNING_FRACTION);
+  return hasAlarm(alarms) || isNearQuota(members) || lowStateMemory(members) !== null;
 }
 
-function checkSpace({ members, alarms, prefixes }: ClusterFacts): readonly Finding[] {
+/**
+ * Returns the next step for a `no-space` or `quota-near` finding: to compact and disarm, or only to
+ * disarm. Returns null if the memory is full of objects that a compaction does not free.
+ */
+export function spaceRemedy(members: readonly MemberFacts[]): 'reclaim' | 'disarm' | null {
+  if (isNearQuota(members)) return 'reclaim';
+  const memory = lowStateMemory(members);
+  if (memory === null || memory.ratio < 1) return 'disarm';
+  // A deleted key takes memory until it is compacted.
+  return memory.kind === 'versions' || memory.kind === 'keys' ? 'reclaim' : null;
+}
+
+function checkSpace({ members, prefixes }: ClusterFacts, isAlarmed: boolean): readonly Finding[] {
   const worst = highestQuotaUsage(members);
-  const isAlarmed = hasAlarm(alarms);
   // The first rejected write raises the alarm, so a full member may not have one yet.
   const isFull = isAlarmed || (worst !== null && usedFraction(worst) >= 1);
-  const isNear = worst !== null && usedFraction(worst) >= QUOTA_WARNING_FRACTION;
+  const isNear = isNearQuota(members);
   if (!isFull && !isNear) return [];
   const used =
     worst === null
@@ -166,7 +190,7 @@ function checkCompaction({ members }: ClusterFacts): readonly Finding[] {
       level: isFilling ? 'warning' : 'note',
       code: 'no-compaction',
       what: 'automatic compaction is off, and the history has never been compacted',
-      why: 'every write uses more space, until the storage quota is exceeded and writes are rejected',
+      why: 'every write uses more space, until the storage quota or the memory is exhausted and writes are rejected',
       cure: changeFlags(
         'unless you need the whole history, restart the members one at a time with --auto-compaction-retention 1h (CONCLAVE_AUTO_COMPACTION_RETENTION), which permanently deletes older history',
       ),

@@ -42,6 +42,8 @@ export interface GatewayFacts {
 export interface PrefixFacts {
   readonly prefix: string;
   readonly keys: number;
+  /** Uncompacted versions, including tombstones. Excludes nested prefixes. */
+  readonly versions?: number;
   /** Excludes history and nested prefixes. Older releases estimate it, and may report null. */
   readonly bytesEstimate: number | null;
   /** Includes nested prefixes, like the usage of a quota. Absent in older releases. */
@@ -131,6 +133,8 @@ export const CODES = [
   'no-compaction',
   'no-space',
   'quota-near',
+  'memory-near',
+  'client-memory',
   'space-reserved',
   'prefix-full',
   'prefix-near',
@@ -220,6 +224,11 @@ export function compareMemberNames(
 /** Returns the member's name, or its ID in hex if it has no name. */
 export function memberDisplayName({ member }: Pick<MemberFacts, 'member'>): string {
   return member.name === '' ? member.ID.toString(16) : escapeText(member.name);
+}
+
+/** `label` is a member's label for a gateway: "NAME at ADDRESS", where the default name is "gateway". */
+export function gatewayDisplayName(label: string): string {
+  return `the gateway ${escapeText(label).replace(/^gateway /, '')}`;
 }
 
 /** Returns the members and the gateways that the check has connected to. */

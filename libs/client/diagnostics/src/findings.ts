@@ -1,6 +1,7 @@
 /** Runs every health check. `conclavectl doctor` and the console both use this. */
 import { recoverCommands, runDoctor } from './advice/actions.js';
 import { advice, adviceText, renderAdvice } from './advice/advice.js';
+import { checkClientMemory } from './check-client-memory.js';
 import { checkFeed } from './check-feed.js';
 import { checkEntryPoints } from './check-gateways.js';
 import { checkMachines } from './check-hosts.js';
@@ -88,6 +89,7 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
     ...checkStatusErrors(facts),
     ...checkOverload(facts),
     ...checkState(facts),
+    ...checkClientMemory(facts),
     ...checkQuotas(facts),
     ...checkFeed(facts),
     ...checkEntryPoints(facts),

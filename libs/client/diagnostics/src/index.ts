@@ -26,7 +26,7 @@ export {
   verifiedText,
 } from './check-backups.js';
 export { reportsOverload } from './check-overload.js';
-export { highestQuotaUsage, isLowOnSpace } from './check-state.js';
+export { highestQuotaUsage, isLowOnSpace, spaceRemedy } from './check-state.js';
 export {
   LEVELS,
   describeInterruptions,

@@ -21,6 +21,7 @@ import {
   AuthService,
   ClusterService,
   EtcdError,
+  InsightService,
   KvService,
   LeaseService,
   MaintenanceService,
@@ -77,7 +78,9 @@ export async function inspectCluster(
       inspectGateways([...statuses.keys()], seen, connection),
       listQuotas(endpoints, seen),
     ]);
-  const prefixes = isLowOnSpace(seen, alarms) ? await prefixesOf(seen, connection) : null;
+  const prefixes = isLowOnSpace(seen, alarms)
+    ? await prefixesOf(endpoints, seen, connection)
+    : null;
   const { deadline } = connection;
   const hash = (): Promise<readonly MemberFacts[]> => withHashes(endpoints, seen);
   let members = seen;
@@ -268,16 +271,24 @@ async function listQuotas(
   return responses.filter((response) => response !== null);
 }
 
-/** Returns the largest prefixes from the first member that serves `/debug/top`. */
+/** Members sort prefixes by their keys, but one with few keys can have the most versions. */
+const PREFIXES_MAX = 1_000;
+
+/** Returns the largest prefixes. The RPC requires the root role, and `/debug/top` requires a flag. */
 async function prefixesOf(
+  endpoints: Endpoints,
   members: readonly MemberFacts[],
   connection: ConnectionSettings,
 ): Promise<readonly PrefixFacts[] | null> {
-  for (const { url } of members) {
-    const page = url === null ? null : await httpGet(`${url}/debug/top?limit=5`, connection);
-    if (page?.status !== 200) continue;
-    const { prefixes } = JSON.parse(page.body) as { readonly prefixes?: readonly PrefixFacts[] };
-    return prefixes ?? null;
+  const parse = (json: string): readonly PrefixFacts[] | null =>
+    (JSON.parse(json) as { readonly prefixes?: readonly PrefixFacts[] }).prefixes ?? null;
+  const top = await orNull(() =>
+    endpoints.request(InsightService.top, { limit: PREFIXES_MAX }, { timeoutMs: READ_MS }),
+  );
+  if (top !== null) return parse(top.json);
+  for (const url of members.flatMap((one) => one.url ?? [])) {
+    const page = await httpGet(`${url}/debug/top?limit=${PREFIXES_MAX}`, connection);
+    if (page?.status === 200) return parse(page.body);
   }
   return null;
 }

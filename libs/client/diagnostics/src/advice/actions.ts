@@ -42,7 +42,10 @@ export const VERIFY_LATEST = client('backup verify --latest --from URL');
 
 // Data
 
-export const compact = (revision: number): Action => client(`compaction ${revision}`, HISTORY);
+export const compact = (revision: number | 'REVISION'): Action =>
+  client(`compaction ${revision}`, HISTORY);
+export const DELETE_PREFIX = client('del --prefix PREFIX', QUORUM);
+export const REVOKE_LEASE = client('lease revoke LEASE-ID', QUORUM);
 export const DEFRAGMENT = client('defrag --cluster', QUORUM);
 export const DISARM = client('alarm disarm', QUORUM);
 export const setQuota = (args: string): Action => client(`quota set ${args}`, QUORUM);
