@@ -273,6 +273,46 @@ tests:
               description: 'The NOSPACE alarm is active on conclave-etcd. Run conclavectl doctor for recovery steps.'
       - { alertname: conclaveAlarmActive, eval_time: 15m, exp_alerts: [] }
 
+  - name: memory alerts from 75%, even if its owner has just changed, but not for a brief peak
+    interval: 1m
+    input_series:
+      - series: 'conclave_memory_usage_ratio{instance="node1",budget="state",kind="versions",owner="jobs/"}'
+        values: '0.75x10'
+      - series: 'conclave_memory_usage_ratio{instance="node1",budget="clients",kind="watches",owner=""}'
+        values: '0.74x10'
+      - series: 'conclave_memory_usage_ratio{instance="node2",budget="state",kind="leases",owner=""}'
+        values: '0.9x10'
+      - series: 'conclave_memory_usage_ratio{instance="node3",budget="state",kind="keys",owner=""}'
+        values: '0.5x9 0.9'
+      - series: 'conclave_memory_usage_ratio{instance="gateway1",budget="clients",kind="watches",owner="10.0.0.6:4000"}'
+        values: '0.8x9 stale'
+      - series: 'conclave_memory_usage_ratio{instance="gateway1",budget="clients",kind="watches",owner="10.0.0.7:4000"}'
+        values: '_x10 1'
+    alert_rule_test:
+      - alertname: conclaveMemoryNearlyFull
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels:
+              { severity: warning, instance: node1, budget: state, kind: versions, owner: 'jobs/' }
+            exp_annotations:
+              summary: 'The memory of a server is filling up.'
+              description: 'node1 uses 75% of its memory for stored data, mostly for versions of jobs/. Compact the history, or raise the memory limit. Run conclavectl doctor for the steps.'
+          - exp_labels: { severity: warning, instance: node2, budget: state, kind: leases }
+            exp_annotations:
+              summary: 'The memory of a server is filling up.'
+              description: 'node2 uses 90% of its memory for stored data, mostly for leases. Revoke leases, or raise the memory limit. Run conclavectl doctor for the steps.'
+          - exp_labels:
+              {
+                severity: warning,
+                instance: gateway1,
+                budget: clients,
+                kind: watches,
+                owner: '10.0.0.7:4000',
+              }
+            exp_annotations:
+              summary: 'The memory of a server is filling up.'
+              description: 'gateway1 uses 100% of its memory for clients, mostly for watches of 10.0.0.7:4000. Fix the client, or raise the memory limit. Run conclavectl doctor for the steps.'
+
   - name: a prefix near its byte or key limit fires once, and a prefix without a limit does not
     interval: 1m
     input_series:

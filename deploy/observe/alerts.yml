@@ -148,6 +148,24 @@ groups:
         annotations:
           summary: 'A server is overloaded.'
           description: '{{ $labels.instance }} cannot serve all {{ $labels.type }} requests in time. Its log names the busiest client.'
+      # The window replaces `for`, which would start again whenever the kind or the owner changes.
+      - alert: conclaveMemoryNearlyFull
+        expr: |
+          conclave_memory_usage_ratio
+          and ignoring (kind, owner)
+          min without (kind, owner) (min_over_time(conclave_memory_usage_ratio[2m])) >= 0.75
+        labels: { severity: warning }
+        annotations:
+          summary: 'The memory of a server is filling up.'
+          description: >-
+            {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory for
+            {{ if eq $labels.budget "state" }}stored data{{ else }}clients{{ end }}, mostly for
+            {{ $labels.kind }}{{ with $labels.owner }} of {{ . }}{{ end }}.
+            {{ if eq $labels.budget "clients" }}Fix the client
+            {{- else if eq $labels.kind "versions" }}Compact the history
+            {{- else if eq $labels.kind "keys" }}Delete keys and compact the history
+            {{- else if eq $labels.kind "leases" }}Revoke leases
+            {{- else }}Delete some{{ end }}, or raise the memory limit. Run conclavectl doctor for the steps.
       - alert: conclaveGatewayWithoutLink
         expr: conclave_router_links{job="conclave-gateway"} == 0
         for: 1m
