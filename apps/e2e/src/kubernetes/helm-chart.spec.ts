@@ -102,6 +102,9 @@ async function render(values: object): Promise<Record<string, Manifest>> {
   return Object.fromEntries(objects.map((one) => [`${one.kind}/${one.metadata.name}`, one]));
 }
 
+const notes = async (values: object): Promise<string | undefined> =>
+  (await helm(values, 'install', 'kv', CHART, '--dry-run=client')).stdout.split('NOTES:')[1];
+
 const jobOf = (objects: Record<string, Manifest>, name: string): Manifest =>
   Object.entries(objects).find(([id]) => id.startsWith(`Job/kv-conclave-${name}`))?.[1];
 const containerOf = (workload: Manifest): Manifest => workload.spec.template.spec.containers[0];
@@ -293,8 +296,6 @@ withHelm(
 withHelm(
   'the notes name the Secrets for a restore, and the users without a credential',
   async () => {
-    const notes = async (values: object) =>
-      (await helm(values, 'install', 'kv', CHART, '--dry-run=client')).stdout.split('NOTES:')[1];
     expect(await notes(FULL)).toContain(
       'get secret backup-key s3 users kv-conclave-root kv-conclave-ca -o',
     );
@@ -303,6 +304,16 @@ withHelm(
     );
   },
 );
+
+withHelm('the notes warn if no member compacts the history', async () => {
+  const warning = 'automatic compaction is off';
+  const flag = (value: unknown) => ({ members: { flags: { 'auto-compaction-retention': value } } });
+  const extraEnv = [{ name: 'ETCD_AUTO_COMPACTION_RETENTION', value: '1h' }];
+  for (const values of [{}, flag(0), flag('0s')]) expect(await notes(values)).toContain(warning);
+  for (const values of [flag('10m'), flag(8), { members: { extraEnv } }, STANDBY]) {
+    expect(await notes(values)).not.toContain(warning);
+  }
+});
 
 withHelm('the alerts and the dashboard are those of deploy/observe, for this release', async () => {
   const objects = await render(OPERATORS);
