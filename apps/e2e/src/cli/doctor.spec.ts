@@ -258,7 +258,7 @@ test('reports an unstarted member, a leftover learner and an even number of vote
 });
 
 test('reports an exhausted quota with the largest prefix and the recovery commands', async () => {
-  const flags = ['--quota-backend-bytes', String(6 * MIB), '--enable-debug-top'];
+  const flags = ['--quota-backend-bytes', String(6 * MIB)];
   const cluster = await start({ members: 1, flags });
   const client = clientOf(cluster.endpoints);
   await fill(client);
