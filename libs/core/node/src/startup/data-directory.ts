@@ -34,7 +34,7 @@ import { type MixedInspection, inspectMixed } from './mixed-directory.js';
 import { asPromise, settle } from './settle.js';
 import type { StartupFeatures } from '../node-features.js';
 
-/** An unpacked key takes about 300 bytes, so those of a small index take at most an eighth of the capacity. */
+/** An unpacked key takes about 300 bytes, so a small index takes at most an eighth of the capacity. */
 const BYTES_PER_UNPACKED_KEY = 2_400;
 
 export class DataDirectory implements StartupDisk {

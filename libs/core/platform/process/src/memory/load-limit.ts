@@ -17,7 +17,7 @@ import { processMemory } from './early-collector.js';
 import { type HardLimits, hardLimits, memberCapacity } from './memory-capacity.js';
 
 const MIB = 2 ** 20;
-/** Above this part of a limit, V8 only collects garbage, or the kernel kills the member as it begins to serve. */
+/** Above this part of a limit, V8 only collects garbage, or the member has no room to serve. */
 const FULL = 0.93;
 /** The process is measured from this share of the capacity, which allows for an estimate that is too low. */
 const MEASURED_SHARE = 0.5;
