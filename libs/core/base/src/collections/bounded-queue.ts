@@ -1,5 +1,8 @@
 import { assert } from '../assert.js';
 
+/** Each watch stream has a queue, and most are nearly always empty. */
+const INITIAL_SLOTS = 2;
+
 /**
  * A FIFO queue in a ring buffer that grows up to a limit. At the limit, `push` returns false, and
  * the caller must apply backpressure or return an error.
@@ -13,7 +16,7 @@ export class BoundedQueue<T> {
   constructor(max: number) {
     assert(max >= 1, 'BoundedQueue: the limit is at least 1');
     this.max = max;
-    this.#items = new Array<T | undefined>(Math.min(16, max));
+    this.#items = new Array<T | undefined>(Math.min(INITIAL_SLOTS, max));
   }
 
   get length(): number {
@@ -42,7 +45,7 @@ export class BoundedQueue<T> {
   }
 
   clear(): void {
-    this.#items = new Array<T | undefined>(Math.min(16, this.max));
+    this.#items = new Array<T | undefined>(Math.min(INITIAL_SLOTS, this.max));
     this.#head = 0;
     this.#length = 0;
   }

@@ -25,7 +25,7 @@ export class CallOutput {
   #more: (Uint8Array | ChunkedMessage)[] | null = null;
   #nextMore = 0;
   /** The queued buffers that already contain prefixed messages. */
-  readonly #framed = new Set<Uint8Array | ChunkedMessage>();
+  #framed: Set<Uint8Array | ChunkedMessage> | null = null;
 
   constructor(prefixBytes = MESSAGE_PREFIX_BYTES) {
     this.prefixBytes = prefixBytes;
@@ -50,7 +50,7 @@ export class CallOutput {
     this.push(messages);
     this.bytes -= this.prefixBytes;
     if (isFirst) this.#sentBytes = this.prefixBytes;
-    else this.#framed.add(messages);
+    else (this.#framed ??= new Set()).add(messages);
   }
 
   clear(): void {
@@ -59,7 +59,7 @@ export class CallOutput {
     this.#sentBytes = 0;
     this.#more = null;
     this.#nextMore = 0;
-    this.#framed.clear();
+    this.#framed = null;
   }
 
   /** Copies the first message if it would otherwise pin a much larger buffer. */
@@ -125,7 +125,7 @@ export class CallOutput {
     }
     const first = more[this.#nextMore++] as Uint8Array | ChunkedMessage;
     this.#first = first;
-    if (this.#framed.size > 0 && this.#framed.delete(first)) this.#sentBytes = this.prefixBytes;
+    if (this.#framed?.delete(first) === true) this.#sentBytes = this.prefixBytes;
     if (this.#nextMore === more.length) {
       this.#more = null;
       this.#nextMore = 0;
