@@ -197,6 +197,21 @@ export const EXTENSION_ERRORS: readonly DocumentedError[] = [
 export const TRANSPORT_ERRORS: readonly DocumentedError[] = [
   [
     'RESOURCE_EXHAUSTED',
+    'conclave: the server has no memory for more watches or streams of this client; close unused ones',
+    "Also the `cancel_reason` of a refused watch. Look for a leak in the client, or raise the container's memory limit. See [Memory for watches, streams and connections](limits.md#memory-for-watches-streams-and-connections).",
+  ],
+  [
+    'RESOURCE_EXHAUSTED',
+    'conclave: the connection has too many open streams; close unused ones',
+    'Look for a leak in the client, use several connections, or raise `--max-concurrent-streams`.',
+  ],
+  [
+    'UNAVAILABLE',
+    'conclave: the server ended the stream to free memory; open it again',
+    "Most clients resume their watches by themselves. Repeat a `Lock` or `Campaign`. Compact the history, or raise the container's memory limit.",
+  ],
+  [
+    'RESOURCE_EXHAUSTED',
     'grpc: received message larger than max (<size> vs. <limit>)',
     'Send a smaller request, or raise `--max-request-bytes`.',
   ],

@@ -52,6 +52,8 @@ function findProblems(ownErrors: readonly DocumentedError[]): string[] {
     'libs/client/grpc-client/src',
     'libs/optional/http-api/src',
     'libs/optional/v2/v2-http/src',
+    'libs/core/base/src/calls',
+    'libs/core/server/overload/src',
     'libs/core/server/snapshot/src',
     'libs/optional/backups/backup/src',
   ];

@@ -55,6 +55,7 @@ export function gatewayDial(options: LinkOptions, ports: GatewayDialPorts, name:
         const report = (frame: MembersFrame): void => {
           notifyIgnore(link.members(frame) ? null : {});
           notifyOverload(overloadOf(ports));
+          notifyMemory(memoryUsageOf(ports));
           notifyCertificates(ports.certificates?.notice() ?? null);
         };
         const events: MuxClientEvents = {
@@ -67,6 +68,7 @@ export function gatewayDial(options: LinkOptions, ports: GatewayDialPorts, name:
         client = new MuxClient(socket, options, events, LINK_CALLS_PORTS);
         const notifyIgnore = notifier(client, Notice.IGNORE);
         const notifyOverload = notifier(client, Notice.OVERLOAD);
+        const notifyMemory = notifier(client, Notice.MEMORY);
         const notifyCertificates = notifier(client, Notice.CERTIFICATES);
         if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) client.allowUnary();
         if (socket.linkVersion >= LinkVersion.AUTH_STATE) client.allowLargeRequests();
@@ -93,6 +95,15 @@ function overloadOf({ telemetry }: GatewayDialPorts): NoticeFields {
   if (busiest === undefined) return null;
   const { type = '', client = '' } = busiest.labels;
   return { type, client, share: busiest.value.toFixed(2) };
+}
+
+/** The gauge names a client only while the budget is filling up. */
+function memoryUsageOf({ telemetry }: GatewayDialPorts): NoticeFields {
+  const [usage] = telemetry?.samples('conclave_memory_usage_ratio') ?? [];
+  const { kind = '', owner = '' } = usage?.labels ?? {};
+  return usage === undefined || owner === ''
+    ? null
+    : { kind, owner, ratio: usage.value.toFixed(2) };
 }
 
 /**

@@ -28,6 +28,8 @@ import { gatewayDial } from './gateway-dial.js';
 import {
   SYSTEM_CLOCK,
   SYSTEM_SCHEDULER,
+  gatewayCapacity,
+  hardLimits,
   logListening,
   messageBytesMax,
   notifyStatus,
@@ -116,7 +118,8 @@ export class Gateway {
       { ...ports, tls: tls.peers, certificates: tls, settings, telemetry, startBeat: beats.start },
       config.name,
     );
-    const corePorts = { ...ports, dial, ready: () => this.#ready(), revoked: tls };
+    const memoryCapacity = gatewayCapacity(hardLimits());
+    const corePorts = { ...ports, memoryCapacity, dial, ready: () => this.#ready(), revoked: tls };
     const core = new GatewayCore(options, corePorts, config.endpoints);
     this.#core = core;
     this.#view = new ClusterView(core.router);
@@ -139,6 +142,7 @@ export class Gateway {
       },
       {
         handler: this.#clientHandler(),
+        clients: core.clients,
         view: this.#view,
         probe: telemetry,
         tracer,

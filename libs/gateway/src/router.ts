@@ -114,6 +114,11 @@ export class Router implements CallHandler {
     return this.#openCalls;
   }
 
+  /** The memory in cached responses and retained events. */
+  get cachedBytes(): number {
+    return this.#context.cache.bytes + this.#sharing.retainedBytes;
+  }
+
   /** The writes and removals of lock keys that are in flight. */
   get pendingLockWrites(): number {
     return this.#lockQueues.keys.pendingWrites;
@@ -148,7 +153,7 @@ export class Router implements CallHandler {
     if (rule.shape === 'server-stream') {
       return new RoutedServerStream(this.#context, this.#route(headers, rule), call);
     }
-    const forwarded = forwardedMetadata(headers.metadata);
+    const forwarded = this.#metadata.intern(forwardedMetadata(headers.metadata));
     return rule.shape === 'watch'
       ? new WatchCall(this.#context, call, forwarded, requiresLeader, this.#sharing)
       : new KeepAliveCall(this.#context, call, forwarded, requiresLeader);

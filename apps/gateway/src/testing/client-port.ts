@@ -9,7 +9,7 @@ import {
   STATUS_NAMES,
   Status,
 } from '@conclave/base';
-import { ClientEndpoints } from '@conclave/client-endpoints';
+import { ClientEndpoints, type ClientEndpointsPorts } from '@conclave/client-endpoints';
 import { GrpcChannel } from '@conclave/grpc-client';
 import { jsonEndpoint, plainEndpoint, socketEndpoint } from '@conclave/http-api';
 import { v2Endpoint } from '@conclave/v2-http';
@@ -45,10 +45,14 @@ export class ClientPort {
   #url = '';
   #channels: Record<'gRPC' | 'WebSocket', Channel & { close(): void }> | null = null;
 
-  constructor(handler: CallHandler) {
+  constructor(handler: CallHandler, budget: Pick<ClientEndpointsPorts, 'clients'> = {}) {
     const ports = { handler: this.#counted(handler), view: new StubMember(), probe: NO_PROBE };
     const optional = [socketEndpoint, jsonEndpoint, plainEndpoint(), v2Endpoint];
-    this.#endpoints = new ClientEndpoints({}, { ...ports, exposition: () => '' }, optional);
+    this.#endpoints = new ClientEndpoints(
+      {},
+      { ...ports, ...budget, exposition: () => '' },
+      optional,
+    );
   }
 
   async listen(): Promise<this> {
@@ -57,6 +61,10 @@ export class ClientPort {
     const socket = new SocketChannel(socketUrl(url), open, 60_000);
     this.#channels = { gRPC: new GrpcChannel(url), WebSocket: socket };
     return this;
+  }
+
+  get url(): string {
+    return this.#url;
   }
 
   close(): Promise<void> {

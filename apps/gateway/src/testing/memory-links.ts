@@ -1,5 +1,5 @@
 /** A production gateway, and links between members, on the virtual time of an in-memory cluster. */
-import { type CallHandler, NO_PROBE, Random, peerAt } from '@conclave/base';
+import { type CallHandler, NO_PROBE, Random, UNLIMITED_MEMORY, peerAt } from '@conclave/base';
 import { MuxClient, type MuxClientEvents, MuxServer } from '@conclave/call-mux';
 import { type DialOwner, GatewayCore, gatewayOptions } from '@conclave/gateway';
 import type { MembersFrame } from '@conclave/wire';
@@ -31,7 +31,12 @@ export class MemoryLinks {
   readonly #links = new Map<MiniMember, GatewayLink>();
 
   /** Two gateways of one cluster need different seeds, or they would share their sessions. */
-  constructor(cluster: ApiCluster, urls: readonly string[], seed = 1) {
+  constructor(
+    cluster: ApiCluster,
+    urls: readonly string[],
+    seed = 1,
+    memoryCapacity = UNLIMITED_MEMORY,
+  ) {
     this.#cluster = cluster;
     const channels = new Map<CallHandler, MuxClient>();
     cluster.network.channelTo = (handler) => {
@@ -53,6 +58,7 @@ export class MemoryLinks {
         return { close() {} };
       },
       ready() {},
+      memoryCapacity,
     };
     this.gateway = new GatewayCore(OPTIONS, ports, urls);
   }

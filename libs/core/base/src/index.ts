@@ -32,6 +32,7 @@ export {
   totalDelayMs,
 } from './commit-delay.js';
 export { quorumOf } from './quorum.js';
+export { CLIENT_MEMORY_FULL, UNCOUNTED_WATCHES, type WatchMemory } from './calls/watch-memory.js';
 export { MemoryGauge } from './metrics/memory-gauge.js';
 export {
   type Footprint,
@@ -98,6 +99,7 @@ export {
   type ClientOrigin,
   ExtensionMetadata,
   RESUMABLE_WATCH,
+  SHARED_WATCHES,
   URGENT,
   type HttpOrigin,
   type Metadata,

@@ -166,6 +166,7 @@ export function createClientEndpoints(parts: MemberParts): ClientEndpoints {
     },
     {
       handler: parts.observeCalls(member.api),
+      clients: member.api.clients,
       view,
       probe: telemetry,
       tracer,

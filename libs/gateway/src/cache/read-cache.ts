@@ -107,6 +107,10 @@ export class ReadCache {
     this.#permissions = new PermissionStore(options.permissionBytesMax);
   }
 
+  get bytes(): number {
+    return this.#entries.bytes;
+  }
+
   /** The value to pass to `store` for a get that is sent to a member now. */
   get generation(): number {
     return this.#isSuspended ? NONE : this.#generation;

@@ -100,7 +100,8 @@ export class MemberStream implements LinkUser, LinkWaiter {
     this.#lastLink = entry.linkId;
     this.isFull = false;
     const { method, metadata, address } = this.#route;
-    const sent = entry.channel.needsClientAddresses ? withAddress(metadata, address) : metadata;
+    // The member counts the stream's memory for this client, and not for the whole gateway.
+    const sent = withAddress(metadata, address);
     // Events of an earlier stream are dropped. A closed channel ends this one before `open` returns.
     stream.call = entry.channel.open(method, sent, null, {
       message: (bytes) => {

@@ -273,7 +273,9 @@ export abstract class RetryingCall
     if (client !== null) return { sequence: client.sequence, lowest: client.lowest, address };
     if (slot !== null) return { sequence: slot.sequence, lowest: slot.session.lowest, address };
     // In the metadata, the address would stop the reads of different clients from sharing their headers.
-    const needsAddress = rule.kind !== 'write' && entry.channel.needsClientAddresses === true;
+    const needsAddress =
+      rule.kind === 'stream' ||
+      (rule.kind === 'read' && entry.channel.needsClientAddresses === true);
     return needsAddress || this.sendsAddress ? { sequence: 1, lowest: 1, address } : null;
   }
 

@@ -6,7 +6,7 @@
  *
  * Invariant: each of these watchers is in exactly one `Subscription`, and `size` counts them.
  */
-import type { ChunkedMessage } from '@conclave/base';
+import { type ChunkedMessage, type WatchMemory, fromByteString } from '@conclave/base';
 import { BATCHED_EVENTS_BYTES_MAX, type WatchBatchSink, WatchCreateRequest } from '@conclave/wire';
 import {
   Omitted,
@@ -22,6 +22,14 @@ import { type WatchResponseSummary, progressResponse } from './watch-messages.js
 /** Values of `WatchCreateRequest.filters`. */
 const FILTER_NO_PUT = 0;
 const FILTER_NO_DELETE = 1;
+
+/** The measured heap for a `SharedWatch` and its entry in the table of ranges, without its name. */
+export const RANGE_BYTES = 180;
+/** What a started watch adds, without its request: a `Watcher`, two entries and a set of subscriptions. */
+const STARTED_BYTES = 500;
+const SUBSCRIPTION_BYTES = 300;
+
+const NO_SUBSCRIPTIONS = new Map<SharedWatch, Subscription>();
 
 /** The client's stream. */
 export interface SharedSubscriberOwner extends WatchBatchSink {
@@ -45,9 +53,12 @@ export class SharedSubscriber implements SharedWatchClient {
   isQueued = false;
   readonly #owner: SharedSubscriberOwner;
   readonly #stream: SharedWatchStream;
-  readonly #subscriptions = new Map<SharedWatch, Subscription>();
+  readonly #memory: WatchMemory;
+  /** Replaced when the first is added, because an empty map takes 200 bytes. */
+  #subscriptions = NO_SUBSCRIPTIONS;
 
-  constructor(owner: SharedSubscriberOwner, stream: SharedWatchStream) {
+  constructor(owner: SharedSubscriberOwner, stream: SharedWatchStream, memory: WatchMemory) {
+    this.#memory = memory;
     this.#owner = owner;
     this.#stream = stream;
   }
@@ -63,14 +74,22 @@ export class SharedSubscriber implements SharedWatchClient {
     const watch = (watcher.watch ??= this.#register(watcher));
     if (watch.hasEnded || (watch.interested < 2 && !force) || !this.#owner.acceptsShared)
       return false;
-    if (watch.id === 0) this.#stream.begin(watch, watcher);
+    // Sharing saves memory on the member, but needs more here.
+    if (!this.#subscriptions.has(watch) && !this.#memory.admits()) return false;
+    if (watch.id === 0) {
+      if (this.#stream.sharing.isMemberFull && !force) return false;
+      this.#memory.addShared(STARTED_BYTES + watch.name.length);
+      this.#stream.begin(watch, watcher);
+    }
     // Starting it fails immediately if no member is available.
     if (watch.hasEnded) return false;
     let subscription = this.#subscriptions.get(watch);
     if (subscription === undefined) {
       subscription = new Subscription(watch, this);
+      if (this.#subscriptions === NO_SUBSCRIPTIONS) this.#subscriptions = new Map();
       this.#subscriptions.set(watch, subscription);
       watch.subscriptions.add(subscription);
+      this.#memory.add(SUBSCRIPTION_BYTES);
     }
     const missed = subscription.missedBy(watcher);
     if (missed === null) {
@@ -89,7 +108,7 @@ export class SharedSubscriber implements SharedWatchClient {
    * applies itself.
    */
   #register(watcher: SharedWatcher): SharedWatch {
-    const create = WatchCreateRequest.decode(watcher.create);
+    const create = WatchCreateRequest.decode(fromByteString(watcher.create));
     const watch = this.#stream.watchFor(create);
     const { filters, fragment, prevKv } = create;
     watcher.omitted =
@@ -97,7 +116,7 @@ export class SharedSubscriber implements SharedWatchClient {
       (filters.includes(FILTER_NO_DELETE) ? Omitted.DELETES : 0) +
       (prevKv ? 0 : Omitted.PREVIOUS);
     watcher.wantsFragments = fragment;
-    watch.interested++;
+    if (watch.interested++ === 0) this.#memory.addShared(RANGE_BYTES + watch.name.length);
     return watch;
   }
 
@@ -108,7 +127,10 @@ export class SharedSubscriber implements SharedWatchClient {
     if (watch === null) return;
     watcher.watch = null;
     watch.interested--;
-    if (watch.interested === 0) this.#stream.leave(watch);
+    if (watch.interested > 0) return;
+    const startedBytes = watch.id === 0 ? 0 : STARTED_BYTES + watch.name.length;
+    this.#memory.addShared(-RANGE_BYTES - watch.name.length - startedBytes);
+    this.#stream.leave(watch);
   }
 
   #leave(watcher: SharedWatcher): void {
@@ -124,6 +146,7 @@ export class SharedSubscriber implements SharedWatchClient {
     if (subscription.watchers.length > 0) return;
     this.#subscriptions.delete(subscription.watch);
     subscription.watch.subscriptions.delete(subscription);
+    this.#memory.add(-SUBSCRIPTION_BYTES);
   }
 
   /** Sends the events that arrived while the client was blocked. */

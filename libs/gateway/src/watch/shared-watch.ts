@@ -9,7 +9,7 @@
  * Invariants: every event after `floor` is retained or has not arrived yet. A subscribed watcher
  * has received every event below its `next`, and will receive all others.
  */
-import { ChunkedMessage, EMPTY_BYTES, assert, concatBytes } from '@conclave/base';
+import { type ByteString, ChunkedMessage, EMPTY_BYTES, assert, concatBytes } from '@conclave/base';
 import { FieldScanner } from '@conclave/wire';
 import { type WatchResponseSummary, dropEvents, eventRevision } from './watch-messages.js';
 import { pushVarintField, selectFields, wrapField } from '../protobuf/scanner.js';
@@ -20,7 +20,7 @@ const CATCH_UP_BYTES_MAX = 256 * 1024;
 /** The state of a watcher that sharing reads and maintains. */
 export interface SharedWatcher {
   readonly id: number;
-  readonly create: Uint8Array;
+  readonly create: ByteString;
   /** The first revision that has not been delivered. */
   readonly next: number;
   /** The shared watch for its range, or null if none has been looked up. */
@@ -70,7 +70,8 @@ export class SharedWatch {
   isCreated = false;
   floor = 0;
   newest: SharedEvents | null = null;
-  readonly subscriptions = new Set<Subscription>();
+  /** Null until the first subscription, because most ranges have only one watcher. */
+  #subscriptions: Set<Subscription> | null = null;
   readonly name: string;
   /** The events include previous values. */
   readonly hasPrevious: boolean;
@@ -78,6 +79,10 @@ export class SharedWatch {
   constructor(name: string, hasPrevious: boolean) {
     this.name = name;
     this.hasPrevious = hasPrevious;
+  }
+
+  get subscriptions(): Set<Subscription> {
+    return (this.#subscriptions ??= new Set());
   }
 
   /** True if the watch was never started and the one with previous values can replace it. */

@@ -7,7 +7,7 @@
  *   explicitly. ID 0 cannot be sent explicitly. It is the first ID from the member's own counter,
  *   which nothing else uses.
  * - The `created` response of a resumed watcher is dropped. If the creation fails, the client
- *   receives a cancellation.
+ *   receives a cancellation. If the member lacks memory, the other members are tried first.
  * - Fragments must be consecutive, so a partly delivered response is completed before any other
  *   watcher is resumed.
  * - `WatchProgress` handles progress requests and responses.
@@ -15,22 +15,28 @@
  * Invariant: every live watcher is in `#watchers`.
  */
 import {
+  CLIENT_MEMORY_FULL,
   ChunkedMessage,
+  type ByteString,
   type Metadata,
   RESUMABLE_WATCH,
   type ServerCall,
   type ServerCallEvents,
   Status,
   type StatusCode,
+  UNCOUNTED_WATCHES,
+  type WatchMemory,
   assert,
+  fromByteString,
   sendChunked,
   sendFramed,
+  toByteString,
 } from '@conclave/base';
 import { EtcdError } from '@conclave/wire';
 import type { LongStream, RouterContext } from '../context.js';
 import { CreateQueue, Watcher, WatcherTable } from './watcher.js';
 import { MemberStream, type MemberStreamOwner } from '../calls/member-stream.js';
-import { SharedSubscriber, type SharedSubscriberOwner } from './shared-subscriber.js';
+import { RANGE_BYTES, SharedSubscriber, type SharedSubscriberOwner } from './shared-subscriber.js';
 import type { WatchSharing } from './watch-sharing.js';
 import {
   type WatchResponseSummary,
@@ -52,6 +58,9 @@ const METHOD = '/etcdserverpb.Watch/Watch';
 const BAD_TOKEN_REASON = `rpc error: code = Unauthenticated desc = ${EtcdError.BAD_TOKEN}`;
 const DUPLICATE_ID_REASON = 'mvcc: duplicate watch ID provided on the WatchStream';
 
+/** Streams whose metadata is one object also share what they send, which saves 200 bytes each. */
+const RESUMABLE_METADATA = new WeakMap<Metadata, Metadata>();
+
 export class WatchCall
   implements
     ServerCallEvents,
@@ -64,15 +73,22 @@ export class WatchCall
   readonly needsStream = true;
   readonly #context: RouterContext;
   readonly #client: ServerCall;
-  readonly #watchers = new WatcherTable();
+  readonly #memory: WatchMemory;
+  readonly #watchers: WatcherTable;
   readonly #creates: CreateQueue;
   readonly #member: MemberStream;
   /** The client's input is paused. */
   #paused = false;
   /** The watcher whose fragmented response is partly delivered. */
   #partial: Watcher | null = null;
+  /** The newest watcher whose create request has no response yet. */
+  #lastUnconfirmed: Watcher | null = null;
+  /** The number of create requests that were refused directly after each unconfirmed watcher. */
+  #refusedAfter: Map<Watcher, number> | null = null;
+  /** The members that have lacked the memory for this stream since all its watchers last existed. */
+  #fullMembers = 0;
   /** The last ResponseHeader from a member, for responses that the router generates. */
-  #header: Uint8Array = new Uint8Array(0);
+  #header: ByteString = '';
   #revision = 0;
   #done = false;
   /** The client is out of flow-control credit. */
@@ -90,10 +106,13 @@ export class WatchCall
     sharing: WatchSharing | null,
   ) {
     this.#context = context;
-    this.#shared = sharing === null ? null : new SharedSubscriber(this, sharing.acquire(metadata));
+    this.#memory = client.headers.watchMemory ?? UNCOUNTED_WATCHES;
+    this.#watchers = new WatcherTable(this.#memory);
+    this.#shared = sharing && new SharedSubscriber(this, sharing.acquire(metadata), this.#memory);
     this.#client = client;
     const { address } = client.headers.peer;
-    const sent = new Map(metadata).set(RESUMABLE_WATCH, 'true');
+    const sent = RESUMABLE_METADATA.get(metadata) ?? new Map(metadata).set(RESUMABLE_WATCH, 'true');
+    RESUMABLE_METADATA.set(metadata, sent);
     this.#member = new MemberStream(
       context,
       { method: METHOD, metadata: sent, address, target: 'any' },
@@ -120,7 +139,7 @@ export class WatchCall
     if (typeof bytes === 'string') return this.ended(Status.INTERNAL, bytes);
     const summary = readWatchRequest(bytes);
     assert(summary.type !== 'bad', 'validated watch request cannot be scanned');
-    if (summary.type === 'create') this.#create(bytes.slice(summary.lo, summary.hi));
+    if (summary.type === 'create') this.#create(bytes.subarray(summary.lo, summary.hi));
     else if (summary.type === 'cancel') this.#cancel(summary.watchId);
     else if (summary.type === 'progress') this.#progress.requested();
   }
@@ -144,21 +163,50 @@ export class WatchCall
     const { watchersPerStreamMax, watchBytesMax } = this.#context.options;
     const full = this.#watchers.size + this.#creates.length >= watchersPerStreamMax;
     if (full || this.#watchers.createBytes + create.length > watchBytesMax) {
-      this.#client.send(rejectedCreate(this.#header, EtcdError.TOO_MANY_REQUESTS));
+      this.#client.send(rejectedCreate(fromByteString(this.#header), EtcdError.TOO_MANY_REQUESTS));
       return;
     }
+    if (!this.#memory.admits()) return this.#refuse();
     const auto = summary.watchId === 0;
     const id = auto ? this.#watchers.takeId() : summary.watchId;
     const floor = this.#context.floor.confirmedRevision;
-    const watcher = new Watcher(id, create, Math.max(0, summary.startRevision), auto, floor);
+    const watcher = new Watcher(
+      id,
+      toByteString(create),
+      Math.max(0, summary.startRevision),
+      auto,
+      floor,
+    );
     // The member rejects a negative start revision, so it is forwarded unchanged.
     if (summary.startRevision < 0) watcher.next = summary.startRevision;
     // The stream of shared watches passes every notification on, so that it advances the subscribers.
     watcher.wantsProgress = summary.progressNotify || this.#shared === null;
     this.#watchers.add(watcher);
     this.#creates.push(watcher);
+    this.#lastUnconfirmed = watcher;
+    // The range is registered only on confirmation, when further requests have already been admitted.
+    this.#memory.add(RANGE_BYTES + create.length);
     if (this.#member.isOpen) this.writable();
     else this.#member.retry();
+  }
+
+  /** A rejection has no watch ID, so it must follow the responses to all earlier create requests. */
+  #refuse(): void {
+    const last = this.#lastUnconfirmed;
+    if (last === null)
+      return this.forward(rejectedCreate(fromByteString(this.#header), CLIENT_MEMORY_FULL));
+    this.#refusedAfter ??= new Map();
+    this.#refusedAfter.set(last, (this.#refusedAfter.get(last) ?? 0) + 1);
+  }
+
+  /** Called when the client has received the response to the watcher's create request. */
+  #confirmed(watcher: Watcher): void {
+    this.#memory.add(-RANGE_BYTES - watcher.create.length);
+    if (this.#lastUnconfirmed === watcher) this.#lastUnconfirmed = null;
+    const count = this.#refusedAfter?.get(watcher) ?? 0;
+    this.#refusedAfter?.delete(watcher);
+    for (let i = 0; i < count; i++)
+      this.forward(rejectedCreate(fromByteString(this.#header), CLIENT_MEMORY_FULL));
   }
 
   #cancel(id: number): void {
@@ -182,7 +230,7 @@ export class WatchCall
   #confirmCancel(watcher: Watcher): void {
     this.#forget(watcher);
     const revision = Math.max(this.#revision, this.#context.floor.confirmedRevision);
-    this.#client.send(cancelResponse(this.#header, revision, watcher.id));
+    this.#client.send(cancelResponse(fromByteString(this.#header), revision, watcher.id));
   }
 
   #forget(watcher: Watcher): void {
@@ -263,8 +311,9 @@ export class WatchCall
     if (watcher === undefined || (!summary.canceled && summary.watchId !== watcher.id)) {
       return this.ended(Status.INTERNAL, 'unexpected watch creation response');
     }
-    this.#header = bytes.slice(summary.headerLo, summary.headerHi);
+    this.#header = toByteString(bytes, summary.headerLo, summary.headerHi);
     const first = !watcher.acknowledged;
+    if (!first && summary.canceled && this.#leaveFullMember(cancelReason(bytes))) return;
     const { isResuming: wasResuming } = watcher;
     this.#creates.finishResume(watcher);
     if (summary.canceled) this.#rejected(bytes, watcher, first);
@@ -272,7 +321,11 @@ export class WatchCall
       // The member cannot detect the duplicate, because the watcher with that ID uses a shared
       // watch.
       this.#member.send(cancelRequest(watcher.id));
-      this.#rejected(rejectedCreate(this.#header, DUPLICATE_ID_REASON), watcher, first);
+      this.#rejected(
+        rejectedCreate(fromByteString(this.#header), DUPLICATE_ID_REASON),
+        watcher,
+        first,
+      );
     } else {
       const mayBeSkipped = watcher.mayStartInGap(summary.revision);
       const now = watcher.created(summary.revision);
@@ -280,7 +333,17 @@ export class WatchCall
       if (first) this.forward(now === summary.revision ? bytes : withRevision(bytes, summary, now));
       if (!mayBeSkipped) this.share(watcher);
     }
+    if (first) this.#confirmed(watcher);
+    if (!this.#creates.isResuming) this.#fullMembers = 0;
     if (wasResuming) this.writable();
+  }
+
+  /** Returns true if `reason` is a lack of memory, and the stream has moved to another member. */
+  #leaveFullMember(reason: string): boolean {
+    if (reason !== CLIENT_MEMORY_FULL) return false;
+    if (++this.#fullMembers >= this.#context.members.linkCount) return false;
+    this.#member.reopen();
+    return true;
   }
 
   #isTaken(watcher: Watcher): boolean {
@@ -387,7 +450,7 @@ export class WatchCall
   // ---- Closing
 
   ended(code: StatusCode, message: string): void {
-    if (this.#done) return;
+    if (this.#done || this.#leaveFullMember(message)) return;
     this.#close();
     this.#client.end(code, message);
   }

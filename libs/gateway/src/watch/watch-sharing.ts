@@ -9,15 +9,18 @@
  * watch.
  */
 import {
+  CLIENT_MEMORY_FULL,
   ExtensionMetadata,
   Fifo,
   type Metadata,
   type Probe,
   type RequestHeaders,
+  SHARED_WATCHES,
   type Scheduler,
   type ServerCall,
   type ServerCallEvents,
   assert,
+  fromByteString,
   peerAt,
   toByteString,
 } from '@conclave/base';
@@ -32,6 +35,7 @@ import {
 import { CREDENTIAL_NAMES, selectMetadata } from '../calls/metadata.js';
 import {
   type WatchResponseSummary,
+  cancelReason,
   cancelRequest,
   createRequest,
   progressRequest,
@@ -42,6 +46,8 @@ import {
 const WATCHERS_PER_ITERATION = 10_000;
 /** The estimated memory of a `SharedEvents`, excluding its events. */
 const OVERHEAD_BYTES = 512;
+/** Each refusal of a shared watch makes its clients reopen their streams, so it must be rare. */
+const MEMBER_FULL_MS = 60_000;
 
 export class WatchSharing {
   readonly options: RouterOptions;
@@ -65,6 +71,7 @@ export class WatchSharing {
   readonly #queue = new Fifo<SharedWatchClient>();
   #isWorking = false;
   #isScheduled = false;
+  #memberFullTicks = 0;
 
   constructor(
     options: RouterOptions,
@@ -109,8 +116,22 @@ export class WatchSharing {
     this.#saved += Math.max(0, watch.size - 1) - before;
   }
 
+  get retainedBytes(): number {
+    return this.#retainedBytes - (this.#oversized?.bytes ?? 0);
+  }
+
+  /** True if a member has recently lacked the memory for a shared watch. */
+  get isMemberFull(): boolean {
+    return this.#memberFullTicks > 0;
+  }
+
+  memberWasFull(): void {
+    this.#memberFullTicks = MEMBER_FULL_MS / this.options.tickMs;
+  }
+
   /** Must be called every tick. */
   tick(): void {
+    if (this.#memberFullTicks > 0) this.#memberFullTicks--;
     this.#probe.gauge('etcd_grpc_proxy_watchers_coalescing_total', this.#saved);
   }
 
@@ -123,10 +144,7 @@ export class WatchSharing {
     const { sharedBytesMax } = this.options;
     // Otherwise the next event would evict a large revision while it is still being delivered.
     if (events.bytes > sharedBytesMax / 2) this.#oversized = events;
-    while (
-      this.#retainedBytes - (this.#oversized?.bytes ?? 0) > sharedBytesMax &&
-      this.#retained.length > 1
-    ) {
+    while (this.retainedBytes > sharedBytesMax && this.#retained.length > 1) {
       const oldest = this.#retained.shift() as { watch: SharedWatch; events: SharedEvents };
       this.#retainedBytes -= OVERHEAD_BYTES + oldest.events.bytes;
       oldest.watch.evict(oldest.events);
@@ -200,10 +218,11 @@ export class SharedWatchStream implements ServerCall {
   /** The IDs of the create requests that have no response yet. */
   readonly #creating = new Set<number>();
 
-  constructor(sharing: WatchSharing, metadata: Metadata, release: () => void) {
+  constructor(sharing: WatchSharing, credentials: Metadata, release: () => void) {
     this.sharing = sharing;
     this.release = release;
     const method = '/etcdserverpb.Watch/Watch';
+    const metadata = new Map(credentials).set(SHARED_WATCHES, 'true');
     this.headers = { method, metadata, timeoutMs: null, peer: peerAt('') };
   }
 
@@ -237,7 +256,9 @@ export class SharedWatchStream implements ServerCall {
     const start = Math.max(1, first.next - 1);
     watch.begin(id, start);
     this.#running.set(id, watch);
-    const { key, rangeEnd, progressNotify, filters } = WatchCreateRequest.decode(first.create);
+    const { key, rangeEnd, progressNotify, filters } = WatchCreateRequest.decode(
+      fromByteString(first.create),
+    );
     const create = WatchCreateRequest.create({
       key,
       rangeEnd,
@@ -280,7 +301,11 @@ export class SharedWatchStream implements ServerCall {
   send(bytes: Uint8Array): boolean {
     const summary = readWatchResponse(bytes);
     assert(summary !== null, 'validated watch response cannot be scanned');
-    if (summary.created && summary.canceled) this.#abandonUnconfirmed();
+    const isFull = summary.canceled && cancelReason(bytes) === CLIENT_MEMORY_FULL;
+    if (isFull) this.sharing.memberWasFull();
+    // A rejection does not identify its watch, so every unconfirmed watch is abandoned.
+    if (summary.created && summary.canceled) this.#abandon([...this.#creating]);
+    else if (isFull) this.#abandonFrom(summary.watchId);
     else if (summary.created) {
       this.#creating.delete(summary.watchId);
       const watch = this.#running.get(summary.watchId);
@@ -289,21 +314,28 @@ export class SharedWatchStream implements ServerCall {
       // A compaction only affects the watchers that are that far behind, so its response is not
       // forwarded.
       this.#endWatch(summary.watchId, summary.compactRevision > 0 ? null : bytes);
+      this.sharing.work();
     } else if (summary.events > 0) this.#events(bytes, summary);
     else this.#progress(bytes, summary);
     return !this.sharing.mustPause(this);
   }
 
-  /** A rejection does not identify its watch, so every unconfirmed watch is abandoned. */
-  #abandonUnconfirmed(): void {
-    const ids = [...this.#creating];
-    this.#creating.clear();
+  /** Watches resume in the order of their IDs, so a member without memory for one refuses all later ones. */
+  #abandonFrom(first: number): void {
+    if (this.#running.has(first))
+      this.#abandon([...this.#running.keys()].filter((id) => id >= first));
+  }
+
+  /** Returns the watchers of these watches to their own, all at once, because each time reopens a stream. */
+  #abandon(ids: readonly number[]): void {
     for (const id of ids) {
-      this.#call?.message(cancelRequest(id));
+      this.#creating.delete(id);
       const watch = this.#running.get(id);
       if (watch !== undefined) watch.isRejected = true;
       this.#endWatch(id);
     }
+    for (const id of ids) this.#call?.message(cancelRequest(id));
+    this.sharing.work();
   }
 
   #events(bytes: Uint8Array, summary: WatchResponseSummary): void {
@@ -322,6 +354,7 @@ export class SharedWatchStream implements ServerCall {
     for (const client of waiting) client.progress(bytes, summary);
   }
 
+  /** The caller must then call `sharing.work`. */
   #endWatch(id: number, cancelResponse: Uint8Array | null = null): void {
     const watch = this.#running.get(id);
     if (watch === undefined) return;
@@ -330,7 +363,6 @@ export class SharedWatchStream implements ServerCall {
     watch.cancelResponse = cancelResponse;
     if (this.#byName.get(watch.name) === watch) this.#byName.delete(watch.name);
     for (const { client } of watch.subscriptions) this.sharing.queue(client);
-    this.sharing.work();
   }
 
   /**
@@ -340,6 +372,7 @@ export class SharedWatchStream implements ServerCall {
     this.#call = null;
     this.#creating.clear();
     for (const id of [...this.#running.keys()]) this.#endWatch(id);
+    this.sharing.work();
   }
 
   /** This stream applies no backpressure to create requests. */
@@ -350,7 +383,8 @@ export class SharedWatchStream implements ServerCall {
 
 /** Returns the same name for all requests that one watch on a member can serve. */
 function watchName({ key, rangeEnd, filters, progressNotify }: WatchCreateRequest): string {
-  const range = `${key.length}:${toByteString(key)}${toByteString(rangeEnd)}`;
+  // Unlike a concatenation, `join` returns a flat string, which takes half the memory.
+  const range = [key.length, ':', toByteString(key), toByteString(rangeEnd)].join('');
   // Whether a watcher is idle, and thus gets progress notifications, depends on its filters.
   return progressNotify ? `${[...filters].sort().join()}!${range}` : range;
 }

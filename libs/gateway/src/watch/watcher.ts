@@ -6,7 +6,7 @@
  * resumes at the revision of its last event, and the first `partialEvents` events of that revision
  * are dropped. This works because all members order the events of a revision identically.
  */
-import { Fifo } from '@conclave/base';
+import { type ByteString, Fifo, type WatchMemory, fromByteString } from '@conclave/base';
 import type { Subscription, SharedWatch, SharedWatcher } from './shared-watch.js';
 import {
   type WatchResponseSummary,
@@ -20,10 +20,13 @@ import type { MemberStream } from '../calls/member-stream.js';
 /** A revision gap ends far more than this above every revision that was issued in it (ADR 26). */
 const GAP_MARGIN = 10_000;
 
+/** The measured heap for a watcher and its entry in the table, without its request. */
+const WATCHER_BYTES = 280;
+
 export class Watcher implements SharedWatcher {
   readonly id: number;
-  /** A copy of the client's WatchCreateRequest. */
-  readonly create: Uint8Array;
+  /** The client's WatchCreateRequest. A string takes 200 bytes less than an array. */
+  readonly create: ByteString;
   /** The router chose the ID. */
   readonly hasAutoId: boolean;
   /**
@@ -66,7 +69,7 @@ export class Watcher implements SharedWatcher {
    */
   #dropBelow = 0;
 
-  constructor(id: number, create: Uint8Array, start: number, hasAutoId: boolean, floor: number) {
+  constructor(id: number, create: ByteString, start: number, hasAutoId: boolean, floor: number) {
     this.id = id;
     this.create = create;
     this.next = start;
@@ -177,6 +180,11 @@ export class WatcherTable {
   readonly #watchers = new Map<number, Watcher>();
   #nextId = 0;
   #createBytes = 0;
+  readonly #memory: WatchMemory;
+
+  constructor(memory: WatchMemory) {
+    this.#memory = memory;
+  }
 
   get size(): number {
     return this.#watchers.size;
@@ -210,6 +218,7 @@ export class WatcherTable {
   add(watcher: Watcher): void {
     if (!this.#watchers.has(watcher.id)) this.#watchers.set(watcher.id, watcher);
     this.#createBytes += watcher.create.length;
+    this.#memory.add(WATCHER_BYTES + watcher.create.length);
   }
 
   /** Gives a watcher that was added earlier its ID, after the previous owner has been removed. */
@@ -220,6 +229,7 @@ export class WatcherTable {
   remove(watcher: Watcher): void {
     if (this.#watchers.get(watcher.id) === watcher) this.#watchers.delete(watcher.id);
     this.#createBytes -= watcher.create.length;
+    this.#memory.add(-WATCHER_BYTES - watcher.create.length);
   }
 
   /** Reports whether a confirmed watcher has since been removed. */
@@ -289,7 +299,7 @@ export class CreateQueue {
   }
 
   send(watcher: Watcher): void {
-    const request = createRequest(watcher.create, watcher.id, watcher.start);
+    const request = createRequest(fromByteString(watcher.create), watcher.id, watcher.start);
     watcher.resumed();
     this.#sent.push(watcher);
     this.#member.send(request);

@@ -1,6 +1,7 @@
 /** The method, metadata and origin of a call. */
 import type { PeerIdentity } from '../ports/tls.js';
 import type { TraceSpan } from '../ports/trace.js';
+import type { WatchMemory } from './watch-memory.js';
 
 /** Names are lowercase. A `-bin` value holds its raw bytes as a byte string. */
 export type Metadata = ReadonlyMap<string, string>;
@@ -30,6 +31,9 @@ export const ExtensionMetadata = {
  * to watchers without `progress_notify`, so that the gateway can resume them. Earlier releases ignore it.
  */
 export const RESUMABLE_WATCH = 'conclave-resumable';
+
+/** Marks a gateway's stream of shared watches, which counts as one client. Earlier releases ignore it. */
+export const SHARED_WATCHES = 'conclave-shared';
 
 /** Metadata with which a gateway forwards `RequestHeaders.isUrgent`. Earlier releases ignore it. */
 export const URGENT = 'conclave-urgent';
@@ -64,6 +68,8 @@ export interface RequestHeaders {
   readonly client?: ClientOrigin;
   /** A read for a health check or a renewal, which is never queued. Clients cannot set this. */
   readonly isUrgent?: boolean;
+  /** Set for a client's stream in this process. */
+  readonly watchMemory?: WatchMemory;
 }
 
 /**

@@ -55,6 +55,11 @@ export const GATEWAY_METRICS = [
 
 export const CONCLAVE_METRICS = [
   gauge(
+    'conclave_gateway_memory_usage_ratio',
+    "A gateway's `conclave_memory_usage_ratio`, as reported by its members while it is at least 0.5.",
+    { gateway: null, kind: null, owner: null },
+  ),
+  gauge(
     'conclave_tls_certificate_expiry_seconds',
     'Expiry time of the TLS certificate for clients or peers, or of its CA if that is earlier, in seconds since the Unix epoch.',
     { port: null },

@@ -52,6 +52,7 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly featureGates: ReadonlySet<string>;
   readonly memoryLimit: MemoryLimit;
   readonly memory: MemberBudget;
+  readonly memoryCapacity: ReturnType<typeof memberCapacity>;
   readonly dataDir: string;
   /** Null unless the member has derived its name or address, which start-up then stores. */
   readonly derivedIdentity: DerivedIdentity | null;

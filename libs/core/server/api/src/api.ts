@@ -15,6 +15,7 @@ import {
   collectUnary,
   rejectCall,
 } from '@conclave/base';
+import { ClientBudget, withClientBudget } from '@conclave/overload';
 import { METHODS } from '@conclave/wire';
 import type { Cancel, ReplicaView } from '@conclave/replica';
 import { HeldStream, awaitAdmission, mayBegin } from './call/admission.js';
@@ -29,6 +30,9 @@ import type { CallListener } from './call/unary-call.js';
 
 const SERVICES: ReadonlySet<string> = new Set(METHODS.map((method) => method.service));
 
+/** The measured heap for a watch stream, which is the largest kind. */
+const STREAM_BYTES = 2_850;
+
 /** What an optional feature adds to the API. */
 export interface ApiAttachment {
   /** See `implement`. A method that is not attached returns UNIMPLEMENTED. */
@@ -39,11 +43,19 @@ export interface ApiAttachment {
 
 export class Api implements CallHandler {
   readonly context: ApiContext;
+  /** `behind` charges it for the calls on links. The host must pass it to the client endpoints. */
+  readonly clients: ClientBudget;
   readonly #methods = new Map(CORE_METHODS);
   readonly #leaderLoss: LeaderLoss;
 
   constructor(options: ApiOptions, ports: ApiPorts) {
     this.context = new ApiContext(options, ports);
+    this.clients = new ClientBudget({
+      capacity: options.memoryCapacity,
+      stateShare: ports.stateShare ?? (() => 0),
+      streamBytes: STREAM_BYTES,
+      probe: ports.probe,
+    });
     this.#leaderLoss = new LeaderLoss(ports.replica);
   }
 
@@ -57,7 +69,11 @@ export class Api implements CallHandler {
 
   /** Returns a handler that rejects calls and ends open streams while `gate` is closed. */
   behind(gate: CallGate): CallHandler {
-    return { unary: (headers) => this.unary(headers, gate), open: (call) => this.open(call, gate) };
+    const gated: CallHandler = {
+      unary: (headers) => this.unary(headers, gate),
+      open: (call) => this.open(call, gate),
+    };
+    return withClientBudget(gated, this.clients);
   }
 
   unary(headers: RequestHeaders, gate: CallGate | null = null): UnaryHandler | null {

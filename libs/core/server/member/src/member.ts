@@ -183,6 +183,7 @@ export class Member {
       random: random.fork(),
       scheduler,
       sizeBytes: () => this.#engine.sizeBytes(),
+      stateShare: () => 0,
       isOnlyCopyDamaged: () => this.#damage.isOnlyCopyDamaged,
       backups: this.backups,
       newMemberId: (urls) => ports.newMemberId(urls),
@@ -394,6 +395,7 @@ export class Member {
     return [
       () => replica.poll(),
       () => this.#pollApi(),
+      (now) => this.api.clients.poll(now),
       () => this.readiness.poll(),
       (now) => this.opened.machine.store.pollResponses(now),
       (now) => compaction?.poll(now),

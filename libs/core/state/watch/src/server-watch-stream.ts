@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, type Revision, toByteString } from '@conclave/base';
+import { CLIENT_MEMORY_FULL, EMPTY_BYTES, type Revision, toByteString } from '@conclave/base';
 import type { KeyGlob } from '@conclave/mvcc';
 import {
   BATCHED_EVENTS_BYTES_MAX,
@@ -66,13 +66,14 @@ export class ServerWatchStream implements WatchStream {
   readonly glob: KeyGlob | null;
   /** See `WatchSink`. */
   readonly isResumable: boolean;
-  readonly sink: Pick<WatchSink, 'canceledByGap'>;
+  readonly sink: Pick<WatchSink, 'canceledByGap' | 'memory'>;
   readonly #watchers = new Map<number, Watcher>();
-  readonly #notified = new Set<Watcher>();
+  /** The sets are null until they are needed, because an empty one takes 150 bytes. */
+  #notified: Set<Watcher> | null = null;
   /** Watchers that block progress notifications until the store reaches their floor. */
-  readonly #ahead = new Set<Watcher>();
+  #ahead: Set<Watcher> | null = null;
+  #parked: Set<Watcher> | null = null;
   readonly outbox: Outbox;
-  readonly parked = new Set<Watcher>();
   unsynced = 0;
   compacted = 0;
   /** When the next periodic progress notification is due, or null. Owned by the dispatcher. */
@@ -99,7 +100,7 @@ export class ServerWatchStream implements WatchStream {
     this.sink = sink;
     this.isResumable = sink.isResumable === true;
     this.outbox = new Outbox(options, sink, header, host, () => {
-      if (this.parked.size > 0) host.unpark(this);
+      if (this.#parked !== null && this.#parked.size > 0) host.unpark(this);
       sink.hasSpace?.();
     });
   }
@@ -108,12 +109,16 @@ export class ServerWatchStream implements WatchStream {
     return this.#watchers.values();
   }
 
+  get parked(): Set<Watcher> {
+    return (this.#parked ??= new Set());
+  }
+
   get size(): number {
     return this.#watchers.size;
   }
 
   get notifies(): boolean {
-    return this.#notified.size > 0;
+    return this.#notified !== null && this.#notified.size > 0;
   }
 
   get accepting(): boolean {
@@ -162,8 +167,8 @@ export class ServerWatchStream implements WatchStream {
     this.outbox.close();
     for (const watcher of this.#watchers.values()) this.#leave(watcher);
     this.#watchers.clear();
-    this.#notified.clear();
-    this.#ahead.clear();
+    this.#notified?.clear();
+    this.#ahead?.clear();
     this.#host.closed(this);
   }
 
@@ -202,7 +207,7 @@ export class ServerWatchStream implements WatchStream {
 
   /** Suppresses progress notifications below `watcher.floor`. */
   holdProgress(watcher: Watcher): void {
-    if (watcher.floor > this.#host.published) this.#ahead.add(watcher);
+    if (watcher.floor > this.#host.published) (this.#ahead ??= new Set()).add(watcher);
   }
 
   /** Cancels the watchers that no longer have permission for their range. */
@@ -216,7 +221,7 @@ export class ServerWatchStream implements WatchStream {
 
   /** Sends a periodic progress notification to each synced watcher that has been idle. */
   tickProgress(): void {
-    for (const watcher of this.#notified) {
+    for (const watcher of this.#notified ?? []) {
       if (this.#closed || this.outbox.full) return;
       const idle = watcher.idle;
       watcher.idle = true;
@@ -244,6 +249,7 @@ export class ServerWatchStream implements WatchStream {
     if (range === null) return this.#reject(EMPTY_RANGE);
     if (create.watchId !== 0 && this.#watchers.has(create.watchId))
       return this.#reject(DUPLICATE_ID);
+    if (this.sink.memory?.admits() === false) return this.#reject(CLIENT_MEMORY_FULL);
     const watcher = new Watcher(this, {
       id: create.watchId === 0 ? this.#takeId() : create.watchId,
       key: range.key,
@@ -255,8 +261,9 @@ export class ServerWatchStream implements WatchStream {
       deletes: !create.filters.includes(FILTER_NO_DELETE),
     });
     this.#watchers.set(watcher.id, watcher);
+    this.sink.memory?.add(watcher.heapBytes);
     if (watcher.progressNotify) {
-      this.#notified.add(watcher);
+      (this.#notified ??= new Set()).add(watcher);
       if (this.#notified.size === 1) this.#host.notifyChanged(this);
     }
     this.#control(this.#host.revision, { watchId: watcher.id, created: true });
@@ -277,8 +284,9 @@ export class ServerWatchStream implements WatchStream {
 
   #drop(watcher: Watcher, cancelReason: string): void {
     this.#watchers.delete(watcher.id);
-    this.#ahead.delete(watcher);
-    if (this.#notified.delete(watcher) && !this.notifies) this.#host.notifyChanged(this);
+    this.sink.memory?.add(-watcher.heapBytes);
+    this.#ahead?.delete(watcher);
+    if (this.#notified?.delete(watcher) === true && !this.notifies) this.#host.notifyChanged(this);
     this.#leave(watcher);
     this.#control(this.#host.revision, { watchId: watcher.id, canceled: true, cancelReason });
   }
@@ -295,9 +303,9 @@ export class ServerWatchStream implements WatchStream {
   #progress(): void {
     if (this.#watchers.size === 0 || this.unsynced > 0 || this.compacted > 0) return;
     const published = this.#host.published;
-    for (const watcher of this.#ahead) {
+    for (const watcher of this.#ahead ?? []) {
       if (watcher.floor > published) return;
-      this.#ahead.delete(watcher);
+      this.#ahead?.delete(watcher);
     }
     this.#control(published, { watchId: NO_WATCHER });
   }

@@ -1,4 +1,4 @@
-import type { ChunkedMessage, Revision, StatusCode } from '@conclave/base';
+import type { ChunkedMessage, Revision, StatusCode, WatchMemory } from '@conclave/base';
 import type { KeyGlob, KeyRange, LargeRevision, MvccEvent } from '@conclave/mvcc';
 import type { WatchRequest } from '@conclave/wire';
 
@@ -9,6 +9,8 @@ import type { WatchRequest } from '@conclave/wire';
 export interface WatchSink {
   /** If true, watchers without `progress_notify` also get a notification after a compaction. */
   readonly isResumable?: boolean;
+  /** Absent if the watchers do not count against the memory for clients. */
+  readonly memory?: WatchMemory | undefined;
   send(response: ChunkedMessage, events: number): boolean;
   /** True if `send` accepts a `StreamedMessage` that is still being produced. */
   readonly acceptsStreamed?: boolean;

@@ -41,16 +41,22 @@ export interface WatcherStream {
   holdProgress(watcher: Watcher): void;
 }
 
+/** The measured heap for a watcher of one key, with its entries in the stream and in the index. */
+const WATCHER_BYTES = 264;
+/** A range has a node in the interval tree, and a second string. */
+const RANGE_BYTES = 56;
+/** An entry in the stream's set of watchers with `progress_notify`. */
+const NOTIFIED_BYTES = 32;
+
+const Option = { PREV_KV: 1, FRAGMENT: 2, PROGRESS_NOTIFY: 4, PUTS: 8, DELETES: 16 } as const;
+
 export class Watcher {
   readonly stream: WatcherStream;
   readonly id: number;
   readonly key: ByteString;
   readonly end: ByteString | null;
-  readonly prevKv: boolean;
-  readonly fragment: boolean;
-  readonly progressNotify: boolean;
-  readonly puts: boolean;
-  readonly deletes: boolean;
+  /** `Option` flags. Separate fields would make a watcher an eighth larger. */
+  readonly #options: number;
 
   state: WatcherState = 'closed';
   /** The lowest revision that the watcher still needs. */
@@ -79,15 +85,42 @@ export class Watcher {
     this.id = options.id;
     this.key = options.key;
     this.end = options.end;
-    this.prevKv = options.prevKv;
-    this.fragment = options.fragment;
-    this.progressNotify = options.progressNotify;
-    this.puts = options.puts;
-    this.deletes = options.deletes;
+    this.#options =
+      (options.prevKv ? Option.PREV_KV : 0) |
+      (options.fragment ? Option.FRAGMENT : 0) |
+      (options.progressNotify ? Option.PROGRESS_NOTIFY : 0) |
+      (options.puts ? Option.PUTS : 0) |
+      (options.deletes ? Option.DELETES : 0);
+  }
+
+  get prevKv(): boolean {
+    return (this.#options & Option.PREV_KV) !== 0;
+  }
+
+  get fragment(): boolean {
+    return (this.#options & Option.FRAGMENT) !== 0;
+  }
+
+  get progressNotify(): boolean {
+    return (this.#options & Option.PROGRESS_NOTIFY) !== 0;
+  }
+
+  get puts(): boolean {
+    return (this.#options & Option.PUTS) !== 0;
+  }
+
+  get deletes(): boolean {
+    return (this.#options & Option.DELETES) !== 0;
   }
 
   get range(): KeyRange {
     return toKeyRange(this);
+  }
+
+  get heapBytes(): number {
+    const { key, end, progressNotify } = this;
+    const rangeBytes = end === '' ? 0 : RANGE_BYTES + (end?.length ?? 0);
+    return WATCHER_BYTES + key.length + rangeBytes + (progressNotify ? NOTIFIED_BYTES : 0);
   }
 
   get outbox(): Outbox {

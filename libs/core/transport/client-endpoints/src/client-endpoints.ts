@@ -4,9 +4,10 @@
  */
 import type { Socket } from 'node:net';
 import type { CallHandler, Probe, Tracer } from '@conclave/base';
-import type { InputScheduler } from '@conclave/overload';
+import { type ClientBudget, type InputScheduler, withClientBudget } from '@conclave/overload';
 import {
   createGrpcServer,
+  DEFAULT_GRPC_LIMITS,
   type GrpcLimits,
   grpcLimits,
   type GrpcServer,
@@ -53,6 +54,8 @@ export interface ClientEndpointsOptions {
 
 export interface ClientEndpointsPorts {
   readonly handler: CallHandler;
+  /** If set, it is charged for the connections and open calls of all but the metrics ports. */
+  readonly clients?: ClientBudget;
   readonly view: NodeView;
   readonly probe: Probe;
   /** Null or absent disables tracing. */
@@ -77,6 +80,24 @@ const PAUSABLE_METHODS = [WatchService.watch.path, ElectionService.observe.path]
 /** etcd never closes an idle connection, and some HTTP clients fail if they reuse a closed one. */
 const HTTP_LIMITS = { headersMs: CONNECTION_SETUP_MS, idleMs: 2 * 3600 * 1000 };
 
+/** A client that has leaked all the streams of its connection could make no other call, so these remain. */
+const SPARE_STREAMS = 256;
+
+function budgeted(
+  handler: CallHandler,
+  clients: ClientBudget | null,
+  { concurrentStreamsMax }: GrpcLimits,
+): CallHandler {
+  if (clients === null) return handler;
+  // An operator who lowers the limit expects clients to queue their calls, as with etcd.
+  const isLowered = concurrentStreamsMax < DEFAULT_GRPC_LIMITS.concurrentStreamsMax;
+  return withClientBudget(
+    handler,
+    clients,
+    isLowered ? Infinity : concurrentStreamsMax - SPARE_STREAMS,
+  );
+}
+
 export class ClientEndpoints {
   readonly #grpc: GrpcServer;
   readonly #http: Http1Server;
@@ -88,6 +109,7 @@ export class ClientEndpoints {
   readonly #input: InputScheduler;
   readonly #reusePort: boolean;
   readonly #files: OpenFiles | undefined;
+  readonly #clients: ClientBudget | null;
   readonly #socketCalls: SocketCalls | null;
   readonly #tls: Tls | null;
   /** One listener per protocol set, so that an `http` and an `https` URL can share a port. */
@@ -110,14 +132,15 @@ export class ClientEndpoints {
     const extensive = options.extensiveMetrics ?? false;
     const slowMs = options.warningRequestMs ?? 0;
     const meter = { probe, extensive, slowMs, nowMs: (): number => performance.now() };
+    const clients = (this.#clients = ports.clients ?? null);
+    const limits = grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits });
     const services = etcdServices(
-      handler,
-      this.#health,
+      budgeted(handler, clients, limits),
+      budgeted(this.#health, clients, limits),
       meter,
       ports.tracer ?? null,
       options.certificateIsUser ?? false,
     );
-    const limits = grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits });
     this.#limits = new EndpointLimits(limits, options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS);
     const store = storeCheck(
       handler,
@@ -152,7 +175,7 @@ export class ClientEndpoints {
     this.#grpc = createGrpcServer({
       services: new Map<string, CallHandler>([
         ...guarded,
-        [HTTP_SERVICE, new Http2Bridge(this.#http)],
+        [HTTP_SERVICE, new Http2Bridge(this.#http, clients)],
       ]),
       limits,
       shutdownMessage: EtcdError.STOPPED,
@@ -190,7 +213,11 @@ export class ClientEndpoints {
         http1: protocols === 'grpc' ? null : (socket) => http.accept(socket),
       },
       ...(this.#files === undefined ? {} : { files: this.#files }),
-      ...(protocols !== 'metrics' && { socketCalls: this.#socketCalls, input: this.#input }),
+      ...(protocols !== 'metrics' && {
+        socketCalls: this.#socketCalls,
+        input: this.#input,
+        clients: this.#clients,
+      }),
       firstByteMs: CONNECTION_SETUP_MS,
       handshakeMs: CONNECTION_SETUP_MS,
       reusePort: this.#reusePort,

@@ -1,4 +1,4 @@
-export { ClientEndpoints } from './client-endpoints.js';
+export { ClientEndpoints, type ClientEndpointsPorts } from './client-endpoints.js';
 export { type HttpExtension, debugVars } from './http/http-router.js';
 export { PLAIN_TEXT, onlyMethods, redirect, sendBody, sendError } from './http/http-response.js';
 export { type AlarmName, type NodeVersions, type NodeView, versionsJson } from './node-view.js';

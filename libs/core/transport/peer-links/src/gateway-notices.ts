@@ -12,6 +12,8 @@ export const Notice = {
   IGNORE: '/conclave.Link/Ignore',
   /** The gateway is overloaded. The fields are `type`, `client` and `share`, as in `BusiestClientGauge`. */
   OVERLOAD: '/conclave.Link/Overload',
+  /** The gateway's memory for clients is filling up. The fields are those of `MemoryUsage`. */
+  MEMORY: '/conclave.Link/Memory',
   /** The gateway uses TLS. `certificates-notice.ts` has the fields. */
   CERTIFICATES: '/conclave.Link/Certificates',
 } as const;

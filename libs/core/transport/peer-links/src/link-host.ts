@@ -4,7 +4,14 @@
  * It reports the leader and membership on connect, on every change, and as a heartbeat, so that
  * callers detect a partitioned or stopped member by its silence.
  */
-import { type CallHandler, type ProbeSeries, hexId, peerAt, seriesOf } from '@conclave/base';
+import {
+  type CallHandler,
+  type Probe,
+  type ProbeSeries,
+  hexId,
+  peerAt,
+  seriesOf,
+} from '@conclave/base';
 import { BusiestClientGauge } from '@conclave/overload';
 import type { GatewayLink, Hello, MembersFrame } from '@conclave/wire';
 import { type Beat, startBeat } from './beat.js';
@@ -78,6 +85,11 @@ export class LinkHost {
       if (fields === null) busiest.clear();
       else busiest.set(fields['type'] ?? '', fields['client'] ?? '', Number(fields['share']));
     });
+    handler = withNotice(
+      handler,
+      Notice.MEMORY,
+      memoryGauge(this.#ports.probe, `${hello.name} at ${address}`),
+    );
     handler = withNotice(handler, Notice.CERTIFICATES, (fields) => {
       this.#certificates.set(link, fields);
     });
@@ -157,6 +169,17 @@ export class LinkHost {
     this.#beat?.stop();
     for (const link of [...this.#links.keys()]) link.close(reason);
   }
+}
+
+/** Returns a function that replaces the series of one gateway. */
+function memoryGauge(probe: Probe, gateway: string): (fields: NoticeFields) => void {
+  const name = 'conclave_gateway_memory_usage_ratio';
+  let labels: Readonly<Record<string, string>> | null = null;
+  return (fields) => {
+    if (labels !== null) probe.remove?.(name, labels);
+    labels = fields && { gateway, kind: fields['kind'] ?? '', owner: fields['owner'] ?? '' };
+    if (labels !== null) probe.gauge(name, Number(fields?.['ratio']), labels);
+  };
 }
 
 function forVersion(latest: MembersFrame, version: number): MembersFrame {

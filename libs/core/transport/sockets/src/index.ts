@@ -1,3 +1,4 @@
+export { chargeSocket } from './charge-socket.js';
 export { AddressRule, PEER_NAME } from './tls/address-rule.js';
 export { type LocalCaller, callOnce } from './call-once.js';
 export { cipherSuitesError, cipherWarnings } from './tls/cipher-suites.js';

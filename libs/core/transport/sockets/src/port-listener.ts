@@ -16,9 +16,10 @@
 import { lstatSync, unlinkSync } from 'node:fs';
 import { isIPv6, type ListenOptions, type Socket } from 'node:net';
 import { NO_PROBE, type PeerIdentity, type Probe, timerMs } from '@conclave/base';
-import type { InputScheduler } from '@conclave/overload';
+import { type ClientBudget, type InputScheduler, hostOf } from '@conclave/overload';
 import type { AddressRule } from './tls/address-rule.js';
 import { Handshakes } from './tls/handshakes.js';
+import { chargeSocket } from './charge-socket.js';
 import { closeWithHttpError } from './close-with-http-error.js';
 import { DescriptorBudget, type OpenFiles } from './descriptor-budget.js';
 import { ListenError, type ListenAddress, listenAdvice, parseListenUrl } from './listen-url.js';
@@ -44,6 +45,8 @@ export interface PortListenerOptions {
   readonly firstByteMs?: number;
   /** If set, connections are refused before the process runs out of file descriptors. */
   readonly files?: OpenFiles;
+  /** If set, connections count against the memory for clients. */
+  readonly clients?: ClientBudget | null;
   /** Lets a busy process accept many connections at once. */
   readonly socketCalls?: SocketCalls | null;
   /** By default, the listener creates one that reports no overload. */
@@ -88,6 +91,11 @@ const ANY_IPV4 = '0.0.0.0';
 /** Refused clients retry constantly, so the warning is logged once a minute. */
 const FULL_LINES_PER_SECOND = 1 / 60;
 
+/** The measured memory for an idle connection of the protocol that needs the most. */
+const CONNECTION_FOOTPRINT = { heapBytes: 8 * 1024, nativeBytes: 2 * 1024 };
+/** What TLS adds. An idle connection has 24 KiB outside the heap, and its buffers grow with use. */
+const TLS_FOOTPRINT = { heapBytes: 3 * 1024, nativeBytes: 32 * 1024 };
+
 type Protocol = 'http2' | 'http1' | 'tls';
 
 /** A listening socket and the modes that its URLs enable. */
@@ -115,6 +123,7 @@ export class PortListener {
   readonly #logRate = new TokenBucket(LOG_BURST, LOGS_PER_SECOND, performance.now());
   readonly #fullRate = new TokenBucket(1, FULL_LINES_PER_SECOND, performance.now());
   readonly #descriptors: DescriptorBudget | null;
+  readonly #clients: ClientBudget | null;
   readonly #handshakes: Handshakes | null;
   /** Keyed by the bound address. */
   readonly #bindings = new Map<string, Binding>();
@@ -128,6 +137,7 @@ export class PortListener {
     this.#firstByteMs = options.firstByteMs ?? FIRST_BYTE_MS;
     const { files, isForPeers = false } = options;
     this.#descriptors = files === undefined ? null : new DescriptorBudget(files, isForPeers);
+    this.#clients = options.clients ?? null;
     this.#reusePort = options.reusePort ?? false;
     this.#socketCalls = options.socketCalls ?? null;
     this.#probe = options.probe ?? NO_PROBE;
@@ -239,6 +249,10 @@ export class PortListener {
       if (this.#fullRate.take(nowMs)) this.#probe.log('warn', this.#descriptors.warning());
       return;
     }
+    const [clients, address] = [this.#clients, addressOf(socket)];
+    // The budget logs the refusal. gRPC clients reconnect with exponential backoff.
+    if (clients?.admits(hostOf(address), '') === false) return void socket.destroy();
+    const charge = clients && chargeSocket(clients, socket, address, CONNECTION_FOOTPRINT);
     this.#sockets++;
     socket.once('close', () => {
       this.#sockets--;
@@ -246,6 +260,7 @@ export class PortListener {
     this.#detectProtocol(socket, (protocol, seen) => {
       const mode = protocol === 'tls' ? 'tls' : 'plaintext';
       if (!modes.has(mode)) return this.#rejectWrongMode(socket, protocol, seen);
+      if (protocol === 'tls') charge?.grow(TLS_FOOTPRINT.heapBytes, TLS_FOOTPRINT.nativeBytes);
       this.#schedule(socket, protocol, seen);
     });
   }

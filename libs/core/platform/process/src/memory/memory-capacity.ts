@@ -2,7 +2,7 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { MemoryCapacity } from '@conclave/base';
-import { type MemoryLimit, memberBudget } from './memory-budget.js';
+import { type MemoryLimit, gatewayBudget, memberBudget } from './memory-budget.js';
 
 const MIB = 2 ** 20;
 /** The anonymous memory of an idle member. */
@@ -53,8 +53,26 @@ function steadyBytes(limit: MemoryLimit): number {
   );
 }
 
+/** Measured: 22 MiB when idle, and the rest for small buffers that await a collection. */
+const GATEWAY_RUNTIME_BYTES = 36 * MIB;
+/** Large responses leave about as much garbage as they hold. */
+const RESPONSE_COPIES = 2;
+
+/**
+ * Includes the read cache and the events of shared watches. The gateway subtracts their present size, so
+ * that one whose caches stay empty can hold more clients.
+ */
 export function gatewayCapacity(limits: HardLimits): MemoryCapacity {
-  return { heapBytes: heapCapacity(limits), totalBytes: 0.8 * limits.totalBytes - 50 * MIB };
+  const budget = gatewayBudget({ bytes: limits.totalBytes, source: 'cgroup' });
+  const { youngGenerationBytes, responseBytes, permissionCacheBytes } = budget;
+  const otherBytes =
+    GATEWAY_RUNTIME_BYTES +
+    youngGenerationBytes +
+    RESPONSE_COPIES * responseBytes +
+    permissionCacheBytes;
+  // In a container that is too small for all of that, a gateway must still serve some clients.
+  const totalBytes = Math.max(limits.totalBytes - otherBytes, limits.totalBytes / 4);
+  return { heapBytes: heapCapacity(limits), totalBytes };
 }
 
 function heapCapacity({ heapBytes }: HardLimits): number {

@@ -119,7 +119,7 @@ test("a full quota has etcd's exact message, even if the memory is almost full",
 });
 
 test('the smallest member raises the alarm for writes that others accept, and all stay identical', () => {
-  const cluster = new ApiCluster({ memoryCapacities: [UNLIMITED_MEMORY, UNLIMITED_MEMORY, SMALL] });
+  const cluster = new ApiCluster({ capacities: [UNLIMITED_MEMORY, UNLIMITED_MEMORY, SMALL] });
   const put = (): string =>
     cluster.outcome(
       startCall(cluster.clientPort(cluster.members[0]!), KvService.put, { key: KEY }),

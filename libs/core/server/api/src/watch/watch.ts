@@ -30,6 +30,7 @@ export class WatchCall extends StreamingCall {
         send: (response, events) => this.isEnded || this.#send(api, response, events),
         acceptsStreamed: call.acceptsStreamed === true,
         isResumable: call.headers.metadata.has(RESUMABLE_WATCH),
+        memory: call.headers.watchMemory,
         hasSpace: () => this.#resumeInput(),
         canceledByGap: (start) => this.#logGap(api, start),
         fail: (code, text) => this.end(code, text),

@@ -3,11 +3,12 @@
  * `advance`, and each message is delivered as one task. The production `PollLoop` polls each member.
  */
 import {
-  type MemoryCapacity,
   type CurrentState,
+  type MemoryCapacity,
   NO_PROBE,
   type Probe,
   Random,
+  UNLIMITED_MEMORY,
   assertDefined,
   PollLoop,
 } from '@conclave/base';
@@ -114,8 +115,8 @@ export interface MiniOptions extends Partial<Pick<MemberOptions['replica'], Repl
   readonly seed: number;
   /** The feature number that each member supports at its next start. Defaults to the latest. */
   readonly features?: number[];
-  /** The capacity of each member. Defaults to no limit. */
-  readonly memoryCapacities?: readonly MemoryCapacity[];
+  /** The memory of each member. Unlimited by default. */
+  readonly capacities?: readonly MemoryCapacity[];
   /** The number of initial members that start at once. Defaults to all. */
   readonly started?: number;
   readonly auth?: (tasks: TaskQueue) => NonNullable<MemberPorts['auth']>;
@@ -231,18 +232,12 @@ export class MiniCluster {
 
   /** Small snapshot chunks and frequent flushes give even a small state many crash points. */
   #memberOptions(id: bigint): MemberOptions {
-    const {
-      members: _,
-      seed: _seed,
-      features: _features,
-      memoryCapacities,
-      ...rest
-    } = this.#options;
+    const { members: _, seed: _seed, features: _features, capacities, ...rest } = this.#options;
     const { started: _started, auth: _auth, attach: _attach, ...replica } = rest;
     const advertiseClientURLs = [`http://127.0.0.1:${id}`];
     const settings = { ...SETTINGS_DEFAULT, name: `m${id}`, advertiseClientURLs, quotaBytes: 0 };
     const isOlder = this.#featureOf(id) < Feature.ETCD_3_7;
-    const memoryCapacity = memoryCapacities?.[Number(id) - 1] ?? settings.memoryCapacity;
+    const memoryCapacity = capacities?.[Number(id) - 1] ?? UNLIMITED_MEMORY;
     const usual = memberOptions({ ...settings, memoryCapacity }, isOlder ? '3.6.9' : '3.7.1');
     const { sender, receiver } = usual.snapshots;
     return {

@@ -16,7 +16,8 @@ import {
   rejectCall,
 } from '@conclave/base';
 import type { HttpCall } from '@conclave/grpc';
-import { type Http1Server, identify } from '@conclave/sockets';
+import type { ClientBudget } from '@conclave/overload';
+import { type Http1Server, chargeSocket, identify } from '@conclave/sockets';
 
 /** Hop-by-hop headers, which HTTP/2 forbids. */
 const HOP_BY_HOP_HEADERS = new Set([
@@ -27,11 +28,16 @@ const HOP_BY_HOP_HEADERS = new Set([
   'upgrade',
 ]);
 
+/** The measured memory for the pair of streams, the client's request and the two parsers. */
+const BRIDGE_FOOTPRINT = { heapBytes: 14 * 1024, nativeBytes: 4 * 1024 };
+
 export class Http2Bridge implements CallHandler {
   readonly #server: Pick<Http1Server, 'accept'>;
+  readonly #clients: ClientBudget | null;
 
-  constructor(server: Pick<Http1Server, 'accept'>) {
+  constructor(server: Pick<Http1Server, 'accept'>, clients: ClientBudget | null = null) {
     this.#server = server;
+    this.#clients = clients;
   }
 
   open(call: ServerCall): ServerCallEvents {
@@ -42,6 +48,9 @@ export class Http2Bridge implements CallHandler {
     // Close both ends together, like a real socket.
     clientEnd.once('close', () => serverEnd.destroy());
     serverEnd.once('close', () => clientEnd.destroy());
+    // A request that waits is refused when it makes its call, so this charge needs no admission.
+    if (this.#clients !== null)
+      chargeSocket(this.#clients, serverEnd, call.headers.peer.address, BRIDGE_FOOTPRINT);
     identify(serverEnd as Socket, call.headers.peer);
     Object.assign(serverEnd, { encrypted: metadata.get(':scheme') === 'https' });
     this.#server.accept(serverEnd as Socket);

@@ -1,0 +1,155 @@
+import { type LogFields, NO_PROBE, type Probe } from '@conclave/base';
+import { type Charge, ClientBudget } from './client-budget.js';
+
+const KIB = 1024;
+const HEAP_BYTES = 100_000 * KIB;
+const WATCH = '/etcdserverpb.Watch/Watch';
+const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
+
+class Bench {
+  stateShare = 0;
+  cachedBytes = 0;
+  readonly evicted: string[] = [];
+  readonly warnings: LogFields[] = [];
+  readonly series: object[] = [];
+  readonly budget: ClientBudget;
+
+  constructor(totalBytes = Infinity) {
+    const probe: Probe = {
+      ...NO_PROBE,
+      gauge: (_name, ratio, labels) => void this.series.push({ ratio, ...labels }),
+      log: (_level, _text, fields = {}) => void this.warnings.push(fields),
+    };
+    const capacity = { heapBytes: HEAP_BYTES, totalBytes };
+    const stateShare = (): number => this.stateShare;
+    const cachedBytes = (): number => this.cachedBytes;
+    this.budget = new ClientBudget({ capacity, stateShare, cachedBytes, streamBytes: 0, probe });
+  }
+
+  open(owner: string, method = WATCH, name = owner): Charge {
+    return this.budget.charge(owner, method, { evict: () => void this.evicted.push(name) });
+  }
+
+  /** Adds watches of 1 KiB to each owner in turn, until all are refused. Returns their number. */
+  leak(...owners: string[]): number {
+    let count = 0;
+    for (let left = owners.map((owner) => this.open(owner)); left.length > 0;) {
+      left = left.filter((charge) => {
+        if (!charge.admits()) return false;
+        charge.add(KIB);
+        return ++count < 1_000_000;
+      });
+    }
+    return count;
+  }
+}
+
+describe('ClientBudget', () => {
+  it('lets one client use nearly everything, and then refuses only its watches', () => {
+    const bench = new Bench();
+    bench.open('medium:1').add(1_000 * KIB);
+    expect(bench.leak('large:1')).toBeCloseTo(96_000, -1);
+    expect(bench.budget.usage).toEqual({
+      ratio: expect.closeTo(1, 4),
+      kind: 'watches',
+      owner: 'large:1',
+    });
+    expect(bench.budget.admits('large:1', WATCH)).toBe(false);
+    expect(bench.budget.admits('large:1', KEEP_ALIVE)).toBe(true);
+    expect(bench.budget.admits('large', '')).toBe(true);
+    expect(bench.budget.admits('medium:1', WATCH)).toBe(true);
+  });
+
+  it('admits small clients after many equal ones have filled it, up to a bound', () => {
+    const bench = new Bench();
+    bench.leak(...Array.from({ length: 200 }, (_, i) => `host:${i}`));
+    bench.open('other:1').add(100 * KIB);
+    expect(bench.budget.admits('operator', '')).toBe(true);
+    bench.leak(...Array.from({ length: 200 }, (_, i) => `small:${i}`));
+    expect(bench.budget.admits('operator', '')).toBe(false);
+    expect(bench.budget.usage.ratio).toBeLessThan(1.04);
+    bench.budget.poll(0);
+    expect(bench.evicted).toEqual([]);
+  });
+
+  it('counts memory outside the heap against the total limit', () => {
+    const bench = new Bench(2 * HEAP_BYTES);
+    const connections = bench.open('host', '');
+    connections.grow(0, 1.9 * HEAP_BYTES);
+    expect(connections.admits()).toBe(true);
+    connections.grow(0, 0.05 * HEAP_BYTES);
+    expect(connections.admits()).toBe(false);
+    expect(bench.budget.usage).toMatchObject({ kind: 'connections', owner: 'host' });
+  });
+
+  it("refuses a host's long polls before its connections", () => {
+    const bench = new Bench();
+    while (bench.budget.admits('host', WATCH)) {
+      bench.open('host', '').grow(50 * KIB, 0);
+      bench.open('host').grow(10 * KIB, 0);
+    }
+    expect(bench.budget.admits('host', '')).toBe(true);
+  });
+
+  it('releases a stream with its watches once, and shared bytes separately', () => {
+    const bench = new Bench();
+    const charge = bench.open('client:1');
+    charge.grow(KIB, KIB);
+    charge.add(KIB);
+    charge.addShared(KIB);
+    charge.release();
+    charge.release();
+    charge.add(-KIB);
+    expect(bench.budget.usage.ratio).toBe(KIB / HEAP_BYTES);
+    charge.addShared(-KIB);
+    expect(bench.budget.usage.ratio).toBe(0);
+  });
+
+  it('evicts the newest streams of the largest client when the state has grown', () => {
+    const bench = new Bench();
+    for (const name of ['a', 'b', 'c', 'd'])
+      bench.open('large:1', WATCH, name).add(0.2 * HEAP_BYTES);
+    bench.open('small:1').add(0.05 * HEAP_BYTES);
+    bench.stateShare = 0.2;
+    bench.budget.poll(0);
+    expect([bench.evicted, bench.budget.admits('large:1', WATCH)]).toEqual([[], false]);
+    bench.stateShare = 0.5;
+    bench.budget.poll(1_000);
+    expect(bench.evicted).toEqual(['d', 'c']);
+    expect(bench.budget.admits('small:1', WATCH)).toBe(true);
+  });
+
+  it('leaves to the caches what they take, up to a half', () => {
+    const bench = new Bench(HEAP_BYTES);
+    bench.open('host', '').grow(0, 0.33 * HEAP_BYTES);
+    const ratios = [0, 0.25, 2].map((share, i) => {
+      bench.cachedBytes = share * HEAP_BYTES;
+      bench.budget.poll(1_000 * i);
+      return bench.budget.usage.ratio.toFixed(2);
+    });
+    expect(ratios).toEqual(['0.34', '0.45', '0.68']);
+  });
+
+  it('retains a share for clients, however large the state is', () => {
+    const bench = new Bench();
+    bench.stateShare = 1.5;
+    bench.budget.poll(0);
+    expect(bench.leak('client:1')).toBeGreaterThan(7_000);
+  });
+
+  it('names a client only from half of the budget, and warns once a minute', () => {
+    const bench = new Bench();
+    bench.open('client:1').add(0.4 * HEAP_BYTES);
+    bench.budget.poll(0);
+    expect(bench.series).toMatchObject([{ budget: 'clients', kind: 'watches', owner: '' }]);
+    expect(bench.warnings).toEqual([]);
+    for (let nowMs = 1_000; nowMs <= 61_000; nowMs += 500) {
+      bench.leak('client:1');
+      bench.budget.poll(nowMs);
+    }
+    expect(bench.series).toHaveLength(62);
+    expect(bench.series.at(-1)).toMatchObject({ owner: 'client:1' });
+    const fields = { 'largest-client': 'client:1', 'refused-client': 'client:1', kind: 'watches' };
+    expect(bench.warnings).toEqual([fields, fields]);
+  });
+});
