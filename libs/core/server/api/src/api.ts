@@ -52,7 +52,7 @@ export class Api implements CallHandler {
     this.context = new ApiContext(options, ports);
     this.clients = new ClientBudget({
       capacity: options.memoryCapacity,
-      stateShare: ports.stateShare ?? (() => 0),
+      stateShare: () => this.context.memory.share,
       streamBytes: STREAM_BYTES,
       probe: ports.probe,
     });

@@ -98,8 +98,6 @@ export interface ApiPorts {
   readonly surveyMembers?:
     | ((ids: readonly bigint[], done: (reports: readonly MemberSurvey[]) => void) => void)
     | undefined;
-  /** The part of `memoryCapacity` that the replicated state takes. Defaults to 0. */
-  readonly stateShare?: () => number;
   readonly isOnlyCopyDamaged?: () => boolean;
   /** Without it, Maintenance.Snapshot returns UNIMPLEMENTED. */
   readonly backups?: BackupSource;

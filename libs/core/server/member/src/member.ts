@@ -183,7 +183,6 @@ export class Member {
       random: random.fork(),
       scheduler,
       sizeBytes: () => this.#engine.sizeBytes(),
-      stateShare: () => 0,
       isOnlyCopyDamaged: () => this.#damage.isOnlyCopyDamaged,
       backups: this.backups,
       newMemberId: (urls) => ports.newMemberId(urls),

@@ -80,22 +80,17 @@ const PAUSABLE_METHODS = [WatchService.watch.path, ElectionService.observe.path]
 /** etcd never closes an idle connection, and some HTTP clients fail if they reuse a closed one. */
 const HTTP_LIMITS = { headersMs: CONNECTION_SETUP_MS, idleMs: 2 * 3600 * 1000 };
 
-/** A client that has leaked all the streams of its connection could make no other call, so these remain. */
+/** A client that has leaked all the streams of its connection could make no other call without these. */
 const SPARE_STREAMS = 256;
+const STREAMS_MAX = 2 ** 32 - 1;
 
-function budgeted(
-  handler: CallHandler,
-  clients: ClientBudget | null,
-  { concurrentStreamsMax }: GrpcLimits,
-): CallHandler {
-  if (clients === null) return handler;
+/** Returns the limits of a connection, and the limit on the streams of one method. */
+function withSpareStreams(limits: GrpcLimits): [GrpcLimits, number] {
+  const configured = limits.concurrentStreamsMax;
   // An operator who lowers the limit expects clients to queue their calls, as with etcd.
-  const isLowered = concurrentStreamsMax < DEFAULT_GRPC_LIMITS.concurrentStreamsMax;
-  return withClientBudget(
-    handler,
-    clients,
-    isLowered ? Infinity : concurrentStreamsMax - SPARE_STREAMS,
-  );
+  if (configured < DEFAULT_GRPC_LIMITS.concurrentStreamsMax) return [limits, Infinity];
+  const concurrentStreamsMax = Math.min(STREAMS_MAX, configured + SPARE_STREAMS);
+  return [{ ...limits, concurrentStreamsMax }, configured];
 }
 
 export class ClientEndpoints {
@@ -133,10 +128,14 @@ export class ClientEndpoints {
     const slowMs = options.warningRequestMs ?? 0;
     const meter = { probe, extensive, slowMs, nowMs: (): number => performance.now() };
     const clients = (this.#clients = ports.clients ?? null);
-    const limits = grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits });
+    const [limits, streamsMax] = withSpareStreams(
+      grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits }),
+    );
+    const budgeted = (inner: CallHandler): CallHandler =>
+      clients === null ? inner : withClientBudget(inner, clients, streamsMax);
     const services = etcdServices(
-      budgeted(handler, clients, limits),
-      budgeted(this.#health, clients, limits),
+      budgeted(handler),
+      budgeted(this.#health),
       meter,
       ports.tracer ?? null,
       options.certificateIsUser ?? false,

@@ -35,8 +35,9 @@ describe('EarlyCollector', () => {
 
   it.each([
     [240, true],
-    [260, false],
-  ])('tolerates less garbage only just below the limit: %i MiB', (live, isEarly) => {
+    [300, true],
+    [330, false],
+  ])('tolerates less garbage only close to the limit: %i MiB', (live, isEarly) => {
     const collects = newCollector();
     expect([0, 2, 3].map((mib) => collects(live, mib, 1))).toEqual([true, false, isEarly]);
   });

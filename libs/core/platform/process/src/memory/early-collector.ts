@@ -6,9 +6,11 @@ import { loadBlockingTrim } from './glibc.js';
 /** Shares of the limit: the size from which to collect, and the growth between two collections. */
 const THRESHOLD_SHARE = 3 / 4;
 const GROWTH_SHARE = 1 / 16;
-/** Between this share and the limit, less garbage fits. Above the limit, more collections would not help. */
+/** Between this share and the limit, less garbage fits. Above it, more collections would not help. */
 const TIGHT_SHARE = 7 / 8;
 const TIGHT_GROWTH_SHARE = 1 / 64;
+/** The resident size includes about this much of the program's files, which the kernel can reclaim. */
+const FILE_BYTES = 64 * 2 ** 20;
 /** A forced collection is not incremental. With more small objects, it could delay heartbeats. */
 const OLD_SPACE_BYTES_MAX = 64 * 2 ** 20;
 /** In a larger process, a trim could delay heartbeats too. */
@@ -44,9 +46,10 @@ export class EarlyCollector {
     const residentBytes = memory.residentBytes();
     this.#lowestBytes = Math.min(this.#lowestBytes, residentBytes);
     const spareBytes = THRESHOLD_SHARE * this.#limitBytes - residentBytes - bytes;
-    const liveShare = this.#lowestBytes / this.#limitBytes;
-    const growthShare =
-      liveShare > TIGHT_SHARE && liveShare < 1 ? TIGHT_GROWTH_SHARE : GROWTH_SHARE;
+    const isTight =
+      this.#lowestBytes > TIGHT_SHARE * this.#limitBytes &&
+      this.#lowestBytes < this.#limitBytes + FILE_BYTES;
+    const growthShare = isTight ? TIGHT_GROWTH_SHARE : GROWTH_SHARE;
     const hasGrown = residentBytes + bytes - this.#lowestBytes >= growthShare * this.#limitBytes;
     if (spareBytes < 0 && hasGrown && memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
       // A process grows again after a trim, so trimming every time would cause continual collections.
