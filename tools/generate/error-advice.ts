@@ -243,3 +243,27 @@ export const TRANSPORT_ERRORS: readonly DocumentedError[] = [
     'HTTP API only. Send the body without long pauses.',
   ],
 ];
+
+/** The errors for a request that does not fit into memory, in the same form. */
+export const MEMORY_ERRORS: readonly DocumentedError[] = [
+  [
+    'INVALID_ARGUMENT',
+    'etcdserver: request is too large: it needs about <size> MiB of memory, and the member has <size> MiB free; send smaller requests, or raise <limit>',
+    'Split the value, or raise the limit on every member. Stored data reduces the free memory.',
+  ],
+  [
+    'INVALID_ARGUMENT',
+    'etcdserver: too many operations in txn request: it needs about <size> MiB of memory, and the member has <size> MiB free; send smaller requests, or raise <limit>',
+    'Split the transaction, or raise the limit on every member.',
+  ],
+  [
+    'INVALID_ARGUMENT',
+    'etcdserver: request is too large: the member has too little memory to delete <count> keys at once; delete about <count> keys at a time, and run a physical compaction after each delete',
+    'Delete narrower prefixes or ranges. Earlier deletes hold memory until they are on disk, and `conclavectl compaction --physical REVISION` waits for that.',
+  ],
+  [
+    'INVALID_ARGUMENT',
+    'etcdserver: request is too large: the gateway has memory for a request of at most <size> MiB; send less data, or raise the memory limit',
+    "Split the value, or raise the limit of the gateway's container.",
+  ],
+];

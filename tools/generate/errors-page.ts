@@ -11,6 +11,7 @@ import {
   ADVICE,
   type DocumentedError,
   EXTENSION_ERRORS,
+  MEMORY_ERRORS,
   TRANSPORT_ERRORS,
 } from './error-advice.js';
 import { code, table } from './markdown.js';
@@ -128,6 +129,12 @@ export function errorsPage(): string {
     'INVALID_ARGUMENT (400) for malformed JSON, with a description of the problem.',
     '',
     ...errorTable(TRANSPORT_ERRORS, true),
+    '## Memory errors',
+    '',
+    "A server refuses a request that [does not fit into its memory](limits.md#memory-for-large-requests). The error begins with etcd's text.",
+    'The request was not applied, and clients do not retry it.',
+    '',
+    ...errorTable(MEMORY_ERRORS, true),
     '## etcd errors',
     '',
     "These errors have the same text and status as in etcd, so etcd's clients recognize them. After a timeout, a write may or may not",

@@ -43,6 +43,7 @@ import { ClusterView } from './cluster-view.js';
 import { type GatewayConfig, tokenClients } from './config.js';
 import { GatewayTls } from './gateway-tls.js';
 import { LearnedSettings } from './learned-settings.js';
+import { messageMemoryCheck } from './message-memory.js';
 
 /** Shutdown waits at most this long for the write sessions to be closed. */
 const CLOSE_SESSIONS_MS = 500;
@@ -137,6 +138,7 @@ export class Gateway {
     this.#endpoints = new ClientEndpoints(
       {
         ...config,
+        limits: { ...config.limits, checkMessageMemory: messageMemoryCheck() },
         requestTimeoutMs: options.requestTimeoutMs,
         certificateIsUser: config.clientTls?.clientCertAuth ?? false,
       },

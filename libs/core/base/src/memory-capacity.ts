@@ -12,6 +12,16 @@ export interface MemoryCapacity {
   readonly heapBytes: number;
   /** Below the limit of the container or the machine. It includes the heap. */
   readonly totalBytes: number;
+  /** If this is absent, no request is refused for its own memory. */
+  readonly idle?: IdleMemory;
+}
+
+/** What a member without data has free. One large request may take all of it. */
+export interface IdleMemory {
+  readonly heapBytes: number;
+  readonly totalBytes: number;
+  /** The part of `totalBytes` that the caches take once they have filled. */
+  readonly cacheBytes: number;
 }
 
 export const UNLIMITED_MEMORY: MemoryCapacity = { heapBytes: Infinity, totalBytes: Infinity };

@@ -161,6 +161,10 @@ export function createClientEndpoints(parts: MemberParts): ClientEndpoints {
   return new ClientEndpoints(
     {
       ...config,
+      limits: {
+        ...config.limits,
+        checkMessageMemory: (bytes) => member.api.context.requestMemory.checkSize(bytes),
+      },
       requestTimeoutMs: requestTimeoutMs(config.electionMs),
       certificateIsUser: config.clientTls?.clientCertAuth ?? false,
     },

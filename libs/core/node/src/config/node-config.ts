@@ -347,7 +347,10 @@ function progressMs(read: NodeFlags, warnings: string[]): number {
   return PROGRESS_MS_MIN;
 }
 
-/** Measured with the shapes `put-large-value` and `txn-many-puts` of `npm run extreme`. */
+/**
+ * Upper bounds, measured with the shapes `put-large-value` and `txn-many-puts` of `npm run extreme`. A member
+ * refuses only a request that cannot fit on its own, so several smaller ones can still exhaust its memory.
+ */
 const MEMORY_PER_REQUEST_BYTE = 10;
 const MEMORY_PER_PUT = 2_048;
 const ENCODED_PUT_BYTES_MIN = 8;
@@ -366,7 +369,7 @@ function checkRequestLimits(read: NodeFlags, limit: MemoryLimit, warnings: strin
     if (count <= countMax) continue;
     const mib = Math.ceil((count * bytesEach) / 2 ** 20);
     warnings.push(
-      `--${flag} ${read.number(flag)} allows a request that needs about ${mib} MiB of memory; ` +
+      `--${flag} ${read.number(flag)} allows a request that can need up to ${mib} MiB of memory; ` +
         `lower it to ${countMax}, or raise --memory-limit and any container limit to at least ${2 * mib} MiB`,
     );
   }

@@ -20,7 +20,7 @@ export { DecodeError } from './protobuf/decode-error.js';
 export { FieldReader } from './protobuf/field-reader.js';
 export { FieldScanner, WireType } from './protobuf/field-scanner.js';
 export { Reader } from './protobuf/reader.js';
-export { exceedsTxnOperations, isTxnInspectable } from './protobuf/txn-lists.js';
+export { exceedsTxnOperations, isTxnInspectable, weighTxn } from './protobuf/txn-lists.js';
 export { sizeBigint, writeBigint } from './protobuf/writer.js';
 export { ByteReader } from './format/byte-reader.js';
 export { ByteWriter, putNumber, sizeOfNumber } from './format/byte-writer.js';

@@ -28,6 +28,7 @@ import { HeaderEncoder } from './call/header-encoder.js';
 import { appliedErrorOf } from './error-table.js';
 import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.js';
 import { QuotaAdmission } from './quota/quota-admission.js';
+import { RequestMemory } from './quota/request-memory.js';
 import { SpaceGuard } from './quota/space-guard.js';
 import { StateMemory } from './quota/state-memory.js';
 import { originOf } from './call/call-scope.js';
@@ -65,6 +66,7 @@ export class ApiContext implements CallRecorder {
   readonly access: Access;
   readonly quotas: QuotaAdmission;
   readonly memory: StateMemory;
+  readonly requestMemory: RequestMemory;
   readonly space: SpaceGuard;
   readonly tokenSync: TokenSync;
   readonly writeIds: WriteIds;
@@ -106,6 +108,7 @@ export class ApiContext implements CallRecorder {
     this.access = new Access(ports.replica, ports.auth);
     this.quotas = new QuotaAdmission(ports, this.access, this.quotaBytes);
     this.memory = new StateMemory(ports.replica.machine, options.memoryCapacity, ports.probe);
+    this.requestMemory = new RequestMemory(ports.replica.machine, options, this.access);
     this.space = new SpaceGuard(ports, this.quotaBytes, this.memory, () => this.requestTimeoutMs);
     this.tokenSync = new TokenSync(ports.replica);
     this.schedulers = new CallSchedulers(options, ports, (start) => this.writes.batch(start));

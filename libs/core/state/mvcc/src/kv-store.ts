@@ -136,6 +136,10 @@ export class KvStore implements MvccStore {
     return this.#state.records.overlay.bytes;
   }
 
+  get unwrittenDeletions(): number {
+    return this.#state.records.overlay.deletions;
+  }
+
   /** Must change at the same log entry on every member, because sessions store responses. */
   set etcd37Responses(is37: boolean) {
     this.#state.etcd37Responses = is37;

@@ -111,6 +111,8 @@ export interface MvccStore {
   opsDone(): void;
   /** Estimated memory held by unfinished batches. */
   readonly overlayBytes: number;
+  /** The keys that large writes have deleted, until those reach the engine. `overlayBytes` omits them. */
+  readonly unwrittenDeletions: number;
   /** True if a caller waits until the pending changes are in the engine. */
   readonly isBatchAwaited: boolean;
   /**

@@ -5,6 +5,8 @@ import { CONNECTION_SETUP_MS } from '@conclave/sockets';
 export interface GrpcLimits {
   /** A larger request message fails with RESOURCE_EXHAUSTED. */
   readonly messageBytesMax: number;
+  /** Returns the error for a message that memory cannot hold, or null. It runs before buffering. */
+  readonly checkMessageMemory?: (bytes: number) => string | null;
   /**
    * The limit on open calls per connection. etcd's `--max-concurrent-streams` is unlimited by
    * default, but every call uses memory.

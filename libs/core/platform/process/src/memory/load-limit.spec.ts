@@ -46,3 +46,9 @@ test('--memory-limit never lowers the capacity', () => {
   expect(totalWith(128)).toBeGreaterThan(memberCapacity(CONTAINER).totalBytes);
   expect(totalWith(8_192)).toBe(memberCapacity(CONTAINER).totalBytes);
 });
+
+test('--memory-limit does not reduce the memory for a request', () => {
+  const idle = { heapBytes: 247 * MIB, totalBytes: 472 * MIB };
+  expect(memberCapacity(CONTAINER).idle).toMatchObject(idle);
+  expect(memberCapacity(CONTAINER, { bytes: 128 * MIB, source: 'flag' }).idle).toMatchObject(idle);
+});

@@ -15,6 +15,8 @@ const HEAP_SHARE = 0.88;
 const OTHER_HEAP_BYTES = 25 * MIB;
 /** Even a server whose limit is too low for its caches accepts a little. */
 const CAPACITY_BYTES_MIN = 16 * MIB;
+/** The least that a member takes, so that a request is refused only if it cannot fit. */
+const STARTED_MEMBER = { heapBytes: 12 * MIB, totalBytes: 40 * MIB };
 
 export interface HardLimits {
   /** The limit of the container, or else the machine's memory. */
@@ -37,7 +39,15 @@ export function memberCapacity(limits: HardLimits, configured?: MemoryLimit): Me
     configured === undefined ? Infinity : steadyBytes(configured),
   );
   const freeBytes = (1 - WORKING_SHARE) * totalBytes - IDLE_MEMBER_BYTES - cacheBytes;
-  return { heapBytes: heapCapacity(limits), totalBytes: Math.max(CAPACITY_BYTES_MIN, freeBytes) };
+  return {
+    heapBytes: heapCapacity(limits),
+    totalBytes: Math.max(CAPACITY_BYTES_MIN, freeBytes),
+    idle: {
+      heapBytes: limits.heapBytes - STARTED_MEMBER.heapBytes,
+      totalBytes: totalBytes - STARTED_MEMBER.totalBytes,
+      cacheBytes,
+    },
+  };
 }
 
 /** The parts of a member's budget that a steady load fills. */

@@ -30,7 +30,13 @@ import {
 import type { KeyRange, RangeSet } from '@conclave/mvcc';
 import type { ProposalResult, ReplicaView } from '@conclave/replica';
 import type { WatchPermissions } from '@conclave/watch';
-import type { MethodPermission, PutRequest, RangeRequest, TxnRequest } from '@conclave/wire';
+import type {
+  MethodPermission,
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  TxnRequest,
+} from '@conclave/wire';
 import { failureOf, statusText } from '../error-table.js';
 import type { AuthPorts } from '../options.js';
 
@@ -108,8 +114,8 @@ export class Access {
   checkKeys(headers: RequestHeaders, type: 'range', request: RangeRequest): AccessErrorCode | null;
   checkKeys(
     headers: RequestHeaders,
-    type: 'put' | 'txn',
-    request: PutRequest | TxnRequest,
+    type: 'put' | 'delete-range' | 'txn',
+    request: PutRequest | DeleteRangeRequest | TxnRequest,
   ): AccessErrorCode | null;
   checkKeys(
     headers: RequestHeaders,

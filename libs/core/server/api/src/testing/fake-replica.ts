@@ -39,6 +39,9 @@ export const CLUSTER_ID = 77n;
 /** The wall-clock time at which the cluster was bootstrapped. */
 export const BOOTSTRAP_MS = 1_700_000_000_000;
 
+/** The fake applies each write at once, so none may need a second slice. */
+const WRITE_SLICE_KEYS = 1_000_000;
+
 export class FakeReplica implements ReplicaView {
   timeline: ReplicaView['timeline'] = {
     epochs: [],
@@ -90,7 +93,7 @@ export class FakeReplica implements ReplicaView {
   constructor() {
     const engine = new MemoryEngine(this.tasks);
     const ports = { engine, scheduler: this.tasks, probe: NO_PROBE, v2: new V2Keys() };
-    this.machine = new StateMachine({ store: {} }, ports);
+    this.machine = new StateMachine({ store: { writeSliceKeys: WRITE_SLICE_KEYS } }, ports);
     this.machine.load((failure) => assert(failure === null, 'the state loads'));
     this.tasks.run();
     this.watches = new WatchDispatcher(

@@ -44,6 +44,11 @@ export class IndexReader {
     return readRevision(this.#state, requested);
   }
 
+  /** Counts the keys of `[from, end)` that exist now, including a write in progress, in O(log n). */
+  countLive(from: ByteString, end: ByteString | null): number {
+    return this.#state.index.count(from, end, Number.MAX_SAFE_INTEGER, Infinity).count;
+  }
+
   /** See `KeyIndex.walk`. */
   walk(
     from: ByteString,

@@ -118,6 +118,14 @@ export class Overlay {
     return this.#pendingBytes + this.#flightBytes;
   }
 
+  /** The deletions of large revisions, which `bytes` omits. */
+  get deletions(): number {
+    let deletions = 0;
+    for (const { large } of [this.#flight, this.#pending])
+      for (const changes of large?.values() ?? []) deletions += changes.deletions;
+    return deletions;
+  }
+
   /** True if nothing is pending or in flight. */
   get isSettled(): boolean {
     const isEmpty = this.#pending.starts.length === 0 && this.#others.length === 0;

@@ -63,6 +63,10 @@ export class RevisionChanges implements LargeRevision {
     };
   }
 
+  get deletions(): number {
+    return this.size - this.#puts.size;
+  }
+
   addPut(key: ByteString, version: StoredVersion, record: Uint8Array): void {
     this.#puts.set(this.size, record);
     this.putBytes += record.length + PUT_BYTES;

@@ -88,6 +88,15 @@ test('repeating a delete does not visit the deleted keys again', () => {
   expect(slices).toBeLessThanOrEqual(12);
 });
 
+test('counts the deletions of large writes until they reach the engine', () => {
+  const { at, apply } = setUp({ writeSliceKeys: 10 });
+  apply({ success: [remove({ key: keyAt(0), rangeEnd: keyAt(50) }), put({ key: keyAt(50) })] });
+  apply({ success: [remove({ key: keyAt(100), rangeEnd: keyAt(130) })] });
+  expect(at.store.unwrittenDeletions).toBe(80);
+  at.flush();
+  expect(at.store.unwrittenDeletions).toBe(0);
+});
+
 describe('the response to a write', () => {
   it('shows what each operation saw, even after later writes and a compaction', () => {
     const { at, apply } = setUp();

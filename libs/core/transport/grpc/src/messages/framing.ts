@@ -15,6 +15,7 @@ const LARGE_GROWTH = 64;
 /** The reason why a stream's messages cannot be read. */
 export type FramingFailure =
   | { readonly type: 'too-large'; readonly length: number; readonly max: number }
+  | { readonly type: 'no-memory'; readonly text: string }
   /** The compressed flag is set, but the request has no `grpc-encoding`. */
   | { readonly type: 'compressed' }
   | { readonly type: 'inflated-too-large'; readonly max: number }
@@ -23,6 +24,8 @@ export type FramingFailure =
 
 /** Splits the bytes of one stream into messages. */
 export class MessageReader {
+  /** See `GrpcLimits.checkMessageMemory`. */
+  checkMemory: ((bytes: number) => string | null) | undefined = undefined;
   readonly #max: number;
   readonly #isGzip: boolean;
   /** Plain HTTP has no framing, so every chunk is a message. */
@@ -134,6 +137,8 @@ export class MessageReader {
     if (flag === 1 && !this.#isGzip) return this.#fail({ type: 'compressed' });
     if (flag > 1) return this.#fail({ type: 'bad-flag', flag });
     if (length > this.#max) return this.#fail({ type: 'too-large', length, max: this.#max });
+    const text = length > LARGE_BYTES ? (this.checkMemory?.(length) ?? null) : null;
+    if (text !== null) return this.#fail({ type: 'no-memory', text });
     this.#length = length;
     this.#prefixBytes = 0;
     return true;

@@ -25,6 +25,8 @@ function framingStatus(failure: FramingFailure): readonly [StatusCode, string] {
         Status.RESOURCE_EXHAUSTED,
         `grpc: received message larger than max (${failure.length} vs. ${failure.max})`,
       ];
+    case 'no-memory':
+      return [Status.INVALID_ARGUMENT, failure.text];
     case 'compressed':
       return [Status.INTERNAL, 'grpc: compressed flag set with identity or empty encoding'];
     case 'inflated-too-large':
@@ -73,6 +75,7 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     this.inbound = new ReceiveWindow(host.receiveWindowBytes);
     const isHttp = form.contentType === '';
     this.#reader = new MessageReader(host.limits.messageBytesMax, form.isGzip, isHttp);
+    this.#reader.checkMemory = host.limits.checkMessageMemory;
   }
 
   /** Passes the call to its handler, unless its deadline has already passed. */

@@ -1,0 +1,156 @@
+import { type Metadata, encodeUtf8, residentBytes } from '@conclave/base';
+import { DeleteRangeRequest, EtcdError, KvService, PutRequest, RangeRequest } from '@conclave/wire';
+import type { RequestOp, TxnRequest } from '@conclave/wire';
+import { Bench, requestBytes } from '../testing/bench.js';
+import { SecuredBench } from '../testing/secured-bench.js';
+
+const MIB = 2 ** 20;
+const OK = '0 ';
+const PUT = KvService.put.path;
+const TXN = KvService.txn.path;
+const DELETE = KvService.deleteRange.path;
+const KEY = encodeUtf8('k');
+const refusal = (etcdError: string, advice = 'the memory limit'): unknown =>
+  expect.stringMatching(`^3 ${etcdError}: it needs about \\d+ MiB of memory, .* raise ${advice}`);
+
+const keyAt = (i: number): Uint8Array => encodeUtf8(`a${String(i).padStart(8, '0')}`);
+const keys = (from: number, to: number) => ({ key: keyAt(from), rangeEnd: keyAt(to) });
+const times = (n: number, op: (i: number) => RequestOp) =>
+  Array.from({ length: n }, (_, i) => op(i));
+const put = (i: number, value = new Uint8Array()): RequestOp => ({
+  request: { $case: 'requestPut', requestPut: PutRequest.create({ key: keyAt(i), value }) },
+});
+const get = (i: number): RequestOp => ({
+  request: { $case: 'requestRange', requestRange: RangeRequest.create({ key: keyAt(i) }) },
+});
+const remove = (fields: Partial<DeleteRangeRequest>): RequestOp => ({
+  request: { $case: 'requestDeleteRange', requestDeleteRange: DeleteRangeRequest.create(fields) },
+});
+const nested = (fields: Partial<TxnRequest>): RequestOp => ({
+  request: {
+    $case: 'requestTxn',
+    requestTxn: { compare: [], success: [], failure: [], ...fields },
+  },
+});
+
+/** Raises the request limits, and leaves this much memory beside the present data. */
+function limit<B extends Bench>(bench: B, freeBytes: number, heapBytes = Infinity): B {
+  const totalBytes = residentBytes(bench.replica.machine.footprint) + freeBytes;
+  const idle = { heapBytes, totalBytes, cacheBytes: 0 };
+  const memoryCapacity = { heapBytes: Infinity, totalBytes: Infinity, idle };
+  Object.assign(bench.api.context.options, { maxTxnOps: 100_000, memoryCapacity });
+  return bench;
+}
+
+/** Stores 30,000 keys. Deleting one needs 72 bytes. */
+function filled<B extends Bench>(bench: B, freeBytes: number): B {
+  limit(bench, Infinity).ok(TXN, { success: times(30_000, put) });
+  return limit(bench, freeBytes);
+}
+
+test('refuses a value that does not fit, without a proposal or an alarm', () => {
+  const bench = limit(new Bench(), 13 * MIB);
+  const status = (mib: number) => bench.status(PUT, { key: KEY, value: new Uint8Array(mib * MIB) });
+  expect(status(4)).toEqual(refusal(EtcdError.REQUEST_TOO_LARGE));
+  bench.api.poll();
+  bench.replica.tasks.run();
+  expect(bench.replica.machine).toMatchObject({ alarms: [], store: { revision: 1 } });
+  expect(status(3)).toBe(OK);
+});
+
+test('the stored data and the caches that fill with it leave less for a request', () => {
+  const bench = limit(new Bench(), 13 * MIB);
+  const { options, requestMemory } = bench.api.context;
+  const empty = options.memoryCapacity;
+  const fits = (totalBytes: number, idle: object): boolean => {
+    Object.assign(options, {
+      memoryCapacity: { ...empty, totalBytes, idle: { ...empty.idle, ...idle } },
+    });
+    return requestMemory.checkSize(3 * MIB) === null;
+  };
+  const caches = { totalBytes: 20 * MIB, cacheBytes: 10 * MIB };
+  expect([fits(Infinity, {}), fits(MIB, caches)]).toEqual([true, true]);
+  filled(bench, 0);
+  expect([fits(Infinity, {}), fits(Infinity, caches), fits(MIB, caches)]).toEqual([
+    false,
+    true,
+    false,
+  ]);
+});
+
+test.each<[string, (n: number) => Partial<TxnRequest>]>([
+  ['puts', (n) => ({ success: times(n, put) })],
+  ['ranges', (n) => ({ failure: times(n, get) })],
+  ['nested puts', (n) => ({ success: [nested({ success: times(n, put) })] })],
+])('refuses too many %s for either limit', (_name, txn) => {
+  const { TOO_MANY_OPERATIONS } = EtcdError;
+  const [small, smallHeap] = [limit(new Bench(), 8 * MIB), limit(new Bench(), Infinity, 6 * MIB)];
+  expect(small.status(TXN, txn(9_000))).toEqual(refusal(TOO_MANY_OPERATIONS));
+  expect(smallHeap.status(TXN, txn(9_000))).toEqual(
+    refusal(TOO_MANY_OPERATIONS, '--max-old-space-size'),
+  );
+  expect([small.status(TXN, txn(5_000)), smallHeap.status(TXN, txn(5_000))]).toEqual([OK, OK]);
+});
+
+test('only one branch counts as running', () => {
+  const ops = times(5_000, put);
+  expect(limit(new Bench(), 8 * MIB).status(TXN, { success: ops, failure: ops })).toBe(OK);
+});
+
+test("never refuses a request within etcd's default limits, and keeps etcd's errors", () => {
+  const bench = limit(new Bench(), 0);
+  expect(bench.status(PUT, { key: KEY, value: new Uint8Array(1.4 * MIB) })).toBe(OK);
+  expect(bench.status(TXN, { success: times(128, (i) => put(i, new Uint8Array(10_000))) })).toBe(
+    OK,
+  );
+  Object.assign(bench.api.context.options, { maxTxnOps: 128 });
+  const wide = { success: times(9_000, put) };
+  expect(bench.status(TXN, wide)).toBe(`3 ${EtcdError.TOO_MANY_OPERATIONS}`);
+  const truncated = requestBytes(TXN, wide).subarray(0, -1);
+  expect(bench.raw(TXN, truncated).ended?.message).toMatch(/^grpc: error unmarshalling request/);
+});
+
+test('refuses a range delete that does not fit, also in a transaction', () => {
+  const bench = filled(new Bench(), 72 * 20_000);
+  const error = expect.stringMatching(
+    /^3 etcdserver: request is too large: .* memory to delete 21000 keys at once; delete about 4000 keys/,
+  );
+  expect(bench.status(DELETE, keys(0, 21_000))).toEqual(error);
+  const halves = [remove(keys(0, 9_000)), nested({ failure: [remove(keys(10_000, 22_000))] })];
+  expect(bench.status(TXN, { success: halves })).toEqual(error);
+  expect(bench.status(TXN, { success: times(3, () => remove(keys(0, 19_000))) })).toBe(OK);
+});
+
+test('deletes that have not reached the engine count too', () => {
+  const bench = filled(new Bench(), 72 * 20_000);
+  const { store } = bench.replica.machine;
+  Object.defineProperty(store, 'unwrittenDeletions', { value: 12_000 });
+  expect(bench.status(DELETE, keys(0, 9_000))).toMatch(/too little memory/);
+  bench.ok(DELETE, keys(0, 7_000));
+});
+
+test('keys with many versions need more memory to delete', () => {
+  const bench = filled(new Bench(), Infinity);
+  for (let i = 0; i < 8; i++) bench.ok(TXN, { success: times(1_000, put) });
+  limit(bench, 72 * 20_000);
+  expect(bench.status(DELETE, keys(0, 11_000))).toMatch(/too little memory/);
+  bench.ok(DELETE, keys(1_000, 12_000));
+});
+
+test('a member without free memory still deletes keys and small ranges, and revokes leases', () => {
+  const bench = filled(new Bench(), 0);
+  bench.ok(DELETE, { key: keyAt(30_000) });
+  expect(bench.status(DELETE, keys(0, 4_001))).toMatch(/too little memory/);
+  bench.ok(DELETE, keys(0, 4_000));
+  // Keys that are already deleted do not count.
+  bench.ok(DELETE, keys(0, 8_000));
+  bench.ok('/etcdserverpb.Lease/LeaseGrant', { ID: 1n, TTL: 60 });
+  bench.ok('/etcdserverpb.Lease/LeaseRevoke', { ID: 1n });
+});
+
+test('does not reveal the number of keys to a user without permission', () => {
+  const bench = filled(new SecuredBench(), 0).enable();
+  const status = (user: Metadata) => bench.status(DELETE, keys(0, 30_000), user);
+  expect(status(bench.loginAs('eve'))).toBe(`7 ${EtcdError.PERMISSION_DENIED}`);
+  expect(status(bench.loginAs('ann'))).toMatch(/too little memory/);
+});
