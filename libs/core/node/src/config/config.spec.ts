@@ -354,7 +354,9 @@ describe('change feed', () => {
 });
 
 test('a member without flags has the default settings of the member library', () => {
-  expect(loadConfig([], {})).toMatchObject({ config: SETTINGS_DEFAULT });
+  // The capacity follows the machine.
+  const memoryCapacity = { heapBytes: expect.any(Number), totalBytes: expect.any(Number) };
+  expect(loadConfig([], {})).toMatchObject({ config: { ...SETTINGS_DEFAULT, memoryCapacity } });
 });
 
 test('flag names and types are checked at compile time', () => {
