@@ -53,7 +53,7 @@ export const CLUSTER: Mutant[] = [
     what: 'an entry is applied again after a restart',
     limit: 50,
     file: 'libs/core/state/statemachine/src/state-machine.ts',
-    find: 'this.#appliedIndex = meta.index;\n      this.#appliedTerm',
+    find: 'this.#appliedIndex = meta.index;\n        this.#appliedTerm',
     replace: 'this.#appliedIndex = Math.max(0, meta.index - 1);\n      this.#appliedTerm',
   },
   {

@@ -12,6 +12,8 @@ export interface MemoryCapacity {
   readonly heapBytes: number;
   /** Below the limit of the container or the machine. It includes the heap. */
   readonly totalBytes: number;
+  /** What a member's clients may use in addition to `totalBytes`, less the present size of its caches. */
+  readonly lentBytes?: number;
   /** If this is absent, no request is refused for its own memory. */
   readonly idle?: IdleMemory;
 }

@@ -2,7 +2,13 @@
  * The queues of the locks and elections for which a gateway's clients are waiting. Waiters with the same
  * credentials share a read and a watch, which both survive the loss of a member.
  */
-import { type ByteString, type ServerCall, Status, peerAt } from '@conclave/base';
+import {
+  CLIENT_MEMORY_FULL,
+  type ByteString,
+  type ServerCall,
+  Status,
+  peerAt,
+} from '@conclave/base';
 import {
   KvService,
   type LockQueueSource,
@@ -96,7 +102,11 @@ class RoutedQueueSource implements LockQueueSource<CallRejection> {
         const response = WatchResponse.decode(bytes);
         if (response.canceled) watch.cancelled();
         if (response.canceled && response.compactRevision === 0) {
-          failed({ code: Status.UNKNOWN, text: response.cancelReason.replace(REASON_PREFIX, '') });
+          const text = response.cancelReason.replace(REASON_PREFIX, '');
+          failed({
+            code: text === CLIENT_MEMORY_FULL ? Status.RESOURCE_EXHAUSTED : Status.UNKNOWN,
+            text,
+          });
         } else if (!visit(response)) watch.cancelled();
         return true;
       },

@@ -59,12 +59,8 @@ export {
 } from './config/log-flags.js';
 export { CHECK_SETTINGS_VARIABLE, type ProcessLifecycle, earlyLogger } from './lifecycle.js';
 export { enableNativeCrc32c } from './native-crc32c.js';
-export {
-  type HardLimits,
-  gatewayCapacity,
-  hardLimits,
-  memberCapacity,
-} from './memory/memory-capacity.js';
+export { hardLimits } from './memory/hard-limits.js';
+export { gatewayCapacity, memberCapacity } from './memory/memory-capacity.js';
 export { loadLimit } from './memory/load-limit.js';
 export { minimizeMemory } from './memory/minimize-memory.js';
 export { SMALL_LIMIT_BYTES, applyMemoryBudget } from './memory/apply-budget.js';

@@ -13,6 +13,7 @@ import {
   type UnaryHandler,
   assert,
   collectUnary,
+  memoryShare,
   rejectCall,
 } from '@conclave/base';
 import { ClientBudget, withClientBudget } from '@conclave/overload';
@@ -50,9 +51,11 @@ export class Api implements CallHandler {
 
   constructor(options: ApiOptions, ports: ApiPorts) {
     this.context = new ApiContext(options, ports);
+    const { heapBytes, totalBytes, lentBytes = 0 } = options.memoryCapacity;
     this.clients = new ClientBudget({
-      capacity: options.memoryCapacity,
-      stateShare: () => this.context.memory.share,
+      capacity: { heapBytes, totalBytes: totalBytes + lentBytes },
+      stateShare: (capacity) => memoryShare(capacity, ports.replica.machine.footprint),
+      cachedBytes: () => ports.replica.machine.store.cachedBytes,
       streamBytes: STREAM_BYTES,
       probe: ports.probe,
     });

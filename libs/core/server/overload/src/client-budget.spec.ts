@@ -119,6 +119,18 @@ describe('ClientBudget', () => {
     expect(bench.budget.admits('small:1', WATCH)).toBe(true);
   });
 
+  it('blames and evicts a leak that is spread over connections, and closes no connection', () => {
+    const bench = new Bench();
+    bench.open('healthy', '').grow(0.05 * HEAP_BYTES, 0);
+    bench.open('leaking', '').grow(0.03 * HEAP_BYTES, 0);
+    for (let i = 0; i < 40; i++) bench.open(`leaking:${i}`).add(0.02 * HEAP_BYTES);
+    bench.budget.poll(0);
+    expect(bench.budget.usage.owner).toMatch(/^leaking/);
+    bench.stateShare = 0.51;
+    bench.budget.poll(1_000);
+    expect(bench.evicted).toEqual(Array.from({ length: 20 }, (_, i) => `leaking:${i}`));
+  });
+
   it('leaves to the caches what they take, up to a half', () => {
     const bench = new Bench(HEAP_BYTES);
     bench.open('host', '').grow(0, 0.33 * HEAP_BYTES);

@@ -6,7 +6,7 @@
  * therefore refused first, and its refusal leaves memory for the others.
  *
  * The budget shrinks as a member's replicated state grows, or as a gateway's caches fill. If it is then
- * overdrawn, the newest charges of the largest accounts are evicted.
+ * overdrawn, the largest host loses its newest calls, and only then its connections.
  *
  * Invariant: `#used` is the sum of all accounts and of the shared bytes. An account exists while it has
  * charges.
@@ -21,6 +21,7 @@ import {
   type WatchMemory,
   memoryShare,
 } from '@conclave/base';
+import { hostOf } from './flow.js';
 
 /** One client can use 32/33 of the budget, and the rest still holds thousands of watches. */
 const FREE_FACTOR = 32;
@@ -47,8 +48,8 @@ export type ChargeKind = 'watches' | 'streams' | 'connections';
 
 export interface ClientBudgetOptions {
   readonly capacity: MemoryCapacity;
-  /** The part of the capacity that the replicated state takes. It is read once a second. */
-  readonly stateShare: () => number;
+  /** The part of a capacity that the replicated state takes. It is read once a second. */
+  readonly stateShare: (capacity: MemoryCapacity) => number;
   /** The part of `capacity.totalBytes` that caches take. It is also read once a second. */
   readonly cachedBytes?: () => number;
   /** The heap for a stream without watches, including its transport. It differs between the servers. */
@@ -196,12 +197,17 @@ export class ClientBudget {
 
   /** The ratio is 1 when the largest account is refused. O(accounts). */
   get usage(): MemoryUsage {
-    let [largest, held] = [null as Account | null, 0];
-    for (const account of this.#allAccounts()) {
-      const share = this.#heldBy(account.owner, account.method);
-      if (share > held) [largest, held] = [account, share];
-    }
+    let held = 0;
+    for (const { owner, method } of this.#allAccounts())
+      held = Math.max(held, this.#heldBy(owner, method));
     const ratio = (this.#share(this.#used) + held / FREE_FACTOR) / this.#available;
+    let largest: Account | null = null;
+    // Grouping by host takes time, so it waits until the result is reported.
+    for (const account of ratio < NAMED_FROM_RATIO
+      ? this.#allAccounts()
+      : (this.#hosts()[0] ?? [])) {
+      if (largest === null || this.#share(account) > this.#share(largest)) largest = account;
+    }
     if (largest === null) return { ratio, kind: 'connections', owner: '' };
     return { ratio, kind: largest.kind, owner: ratio < NAMED_FROM_RATIO ? '' : largest.owner };
   }
@@ -213,7 +219,7 @@ export class ClientBudget {
     const uncachedBytes = capacity.totalBytes - (cachedBytes?.() ?? 0);
     const totalBytes = Math.max(uncachedBytes, (1 - CACHED_SHARE_MAX) * capacity.totalBytes);
     this.#capacity = { ...capacity, totalBytes };
-    this.#available = 1 - Math.min(stateShare(), STATE_SHARE_MAX);
+    this.#available = 1 - Math.min(stateShare(this.#capacity), STATE_SHARE_MAX);
     const { usage } = this;
     this.#gauge.set(usage);
     const fields = { 'largest-client': usage.owner, kind: usage.kind };
@@ -231,7 +237,8 @@ export class ClientBudget {
   }
 
   #evict(): number {
-    const accounts = [...this.#allAccounts()].sort((a, b) => this.#share(b) - this.#share(a));
+    const rank = (account: Account): number => (account.method === '' ? 0 : this.#share(account));
+    const accounts = this.#hosts().flatMap((own) => own.sort((a, b) => rank(b) - rank(a)));
     let evicted = 0;
     for (const { charges } of accounts) {
       for (const charge of [...charges].reverse()) {
@@ -243,6 +250,19 @@ export class ClientBudget {
       }
     }
     return evicted;
+  }
+
+  /** Returns the accounts of each host, the largest host first. A leak may be spread over its connections. */
+  #hosts(): Account[][] {
+    const hosts = new Map<string, { share: number; accounts: Account[] }>();
+    for (const account of this.#allAccounts()) {
+      const name = hostOf(account.owner);
+      const host = hosts.get(name) ?? { share: 0, accounts: [] };
+      hosts.set(name, host);
+      host.share += this.#share(account);
+      host.accounts.push(account);
+    }
+    return [...hosts.values()].sort((a, b) => b.share - a.share).map(({ accounts }) => accounts);
   }
 
   *#allAccounts(): Generator<Account> {

@@ -107,6 +107,10 @@ export class KvStore implements MvccStore {
     return this.#staged?.keyCount ?? this.#state.index.live;
   }
 
+  get cachedBytes(): number {
+    return this.#state.records.cachedBytes + this.#state.responseCache.bytes;
+  }
+
   get footprint(): Footprint {
     return this.#state.index.footprint;
   }

@@ -30,6 +30,8 @@ export interface MvccStore {
   readonly compactRevision: Revision;
   readonly gaps: RevisionGaps;
   readonly keyCount: number;
+  /** The present size of the caches of records and responses. */
+  readonly cachedBytes: number;
   /** Updates the metrics that count operations. Otherwise they are updated with each batch. */
   reportCounts(): void;
   /**

@@ -128,9 +128,8 @@ export class ClientEndpoints {
     const slowMs = options.warningRequestMs ?? 0;
     const meter = { probe, extensive, slowMs, nowMs: (): number => performance.now() };
     const clients = (this.#clients = ports.clients ?? null);
-    const [limits, streamsMax] = withSpareStreams(
-      grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits }),
-    );
+    const limits = grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits });
+    const [connectionLimits, streamsMax] = withSpareStreams(limits);
     const budgeted = (inner: CallHandler): CallHandler =>
       clients === null ? inner : withClientBudget(inner, clients, streamsMax);
     const services = etcdServices(
@@ -176,7 +175,7 @@ export class ClientEndpoints {
         ...guarded,
         [HTTP_SERVICE, new Http2Bridge(this.#http, clients)],
       ]),
-      limits,
+      limits: connectionLimits,
       shutdownMessage: EtcdError.STOPPED,
       input: this.#input,
       probe,

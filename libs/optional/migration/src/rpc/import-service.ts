@@ -20,8 +20,10 @@ export const IMPORT_SERVICE: ApiAttachment = {
 
 function importStep(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   announceAllocation(body.length);
-  const parts = splitStep(ImportRequest.decode(body));
-  if (!api.space.admit(call, body.length)) return;
+  const request = ImportRequest.decode(body);
+  const parts = splitStep(request);
+  // A step without versions may be the compaction that frees the space.
+  if (request.versions.length > 0 && !api.space.admit(call, body.length)) return;
   // A session would treat the later parts as duplicates of the first.
   if (parts.length === 1 || call.session !== 0n) api.write(call, RequestField.IMPORT, body);
   else writeParts(api, call, parts);

@@ -1,6 +1,7 @@
 import { STATE_SHARE_MAX, memoryShare } from '@conclave/base';
+import type { HardLimits } from './hard-limits.js';
 import { loadLimit } from './load-limit.js';
-import { type HardLimits, memberCapacity } from './memory-capacity.js';
+import { memberCapacity } from './memory-capacity.js';
 
 const MIB = 2 ** 20;
 const limits = (totalMib: number, heapMib: number): HardLimits => ({

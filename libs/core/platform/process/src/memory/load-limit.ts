@@ -2,10 +2,9 @@
  * Detects that a member is running out of memory while it loads its state.
  *
  * This is the only decision that measures the process. An estimate could refuse data that does fit, and
- * during a load, the caches are empty.
+ * during a load, the store's caches are empty.
  */
-import { readFileSync } from 'node:fs';
-import { getHeapStatistics } from 'node:v8';
+import { getHeapSpaceStatistics } from 'node:v8';
 import {
   type Footprint,
   type LoadLimit,
@@ -14,15 +13,14 @@ import {
   memoryShare,
 } from '@conclave/base';
 import { processMemory } from './early-collector.js';
-import { type HardLimits, hardLimits, memberCapacity } from './memory-capacity.js';
+import { type HardLimits, hardLimits, readOrEmpty } from './hard-limits.js';
+import { memberCapacity } from './memory-capacity.js';
 
 const MIB = 2 ** 20;
 /** Above this part of a limit, V8 only collects garbage, or the member has no room to serve. */
 const FULL = 0.93;
 /** The process is measured from this share of the capacity, which allows for an estimate that is too low. */
 const MEASURED_SHARE = 0.5;
-/** V8's limit includes up to this much for the young generation, which cannot hold the state. */
-const YOUNG_SHARE = 0.02;
 const STEP_BYTES = 64 * MIB;
 
 export interface UsedMemory {
@@ -35,9 +33,7 @@ export function loadLimit(limits = hardLimits(), memory: UsedMemory = usedMemory
   const capacity = memberCapacity(limits);
   const isAbove = (part: number): boolean => {
     const { heapBytes, totalBytes } = memory.used();
-    return (
-      heapBytes > (part - YOUNG_SHARE) * limits.heapBytes || totalBytes > part * limits.totalBytes
-    );
+    return heapBytes > part * limits.heapBytes || totalBytes > part * limits.totalBytes;
   };
   return {
     isExceeded(loaded) {
@@ -79,7 +75,7 @@ function neededMib(needed: Footprint, limit: keyof HardLimits): number {
 function usedMemory(): UsedMemory {
   const memory = processMemory();
   return {
-    used: () => ({ heapBytes: getHeapStatistics().used_heap_size, totalBytes: anonymousBytes() }),
+    used: () => ({ heapBytes: oldGenerationBytes(), totalBytes: anonymousBytes() }),
     collect() {
       memory.collect();
       memory.trim();
@@ -89,11 +85,11 @@ function usedMemory(): UsedMemory {
 
 /** The resident size without the program's files, which the kernel can reclaim. It is 0 except on Linux. */
 function anonymousBytes(): number {
-  try {
-    return (
-      1024 * Number(/^RssAnon:\s*(\d+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1] ?? 0)
-    );
-  } catch {
-    return 0;
-  }
+  return 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(readOrEmpty('/proc/self/status'))?.[1] ?? 0);
+}
+
+function oldGenerationBytes(): number {
+  return getHeapSpaceStatistics()
+    .filter(({ space_name }) => !space_name.startsWith('new_'))
+    .reduce((bytes, space) => bytes + space.space_used_size, 0);
 }

@@ -1,8 +1,12 @@
-/** Derives a server's capacity from the limits that really end its process. `--memory-limit` is not one. */
-import { totalmem } from 'node:os';
-import { getHeapStatistics } from 'node:v8';
+/** Derives a server's capacity from the limits that really end its process. */
 import type { MemoryCapacity } from '@conclave/base';
-import { type MemoryLimit, gatewayBudget, memberBudget } from './memory-budget.js';
+import type { HardLimits } from './hard-limits.js';
+import {
+  type MemberBudget,
+  type MemoryLimit,
+  gatewayBudget,
+  memberBudget,
+} from './memory-budget.js';
 
 const MIB = 2 ** 20;
 /** The anonymous memory of an idle member. */
@@ -18,30 +22,19 @@ const CAPACITY_BYTES_MIN = 16 * MIB;
 /** The least that a member takes, so that a request is refused only if it cannot fit. */
 const STARTED_MEMBER = { heapBytes: 12 * MIB, totalBytes: 40 * MIB };
 
-export interface HardLimits {
-  /** The limit of the container, or else the machine's memory. */
-  readonly totalBytes: number;
-  readonly heapBytes: number;
-}
-
-export function hardLimits(): HardLimits {
-  return {
-    totalBytes: Math.min(process.constrainedMemory() || Infinity, totalmem()),
-    heapBytes: getHeapStatistics().heap_size_limit,
-  };
-}
-
 /** A `configured` limit can only raise the capacity, by making the caches smaller. */
 export function memberCapacity(limits: HardLimits, configured?: MemoryLimit): MemoryCapacity {
   const { totalBytes } = limits;
-  const cacheBytes = Math.min(
-    steadyBytes({ bytes: totalBytes, source: 'cgroup' }),
-    configured === undefined ? Infinity : steadyBytes(configured),
-  );
+  const own = memberBudget({ bytes: totalBytes, source: 'cgroup' });
+  const other = configured === undefined ? own : memberBudget(configured);
+  const budget = steadyBytes(other) < steadyBytes(own) ? other : own;
+  const cacheBytes = steadyBytes(budget);
   const freeBytes = (1 - WORKING_SHARE) * totalBytes - IDLE_MEMBER_BYTES - cacheBytes;
   return {
     heapBytes: heapCapacity(limits),
     totalBytes: Math.max(CAPACITY_BYTES_MIN, freeBytes),
+    // The count of a client's objects already includes their share of the heap's growth.
+    lentBytes: budget.storeCacheBytes + budget.oldGenerationGrowthBytes,
     idle: {
       heapBytes: limits.heapBytes - STARTED_MEMBER.heapBytes,
       totalBytes: totalBytes - STARTED_MEMBER.totalBytes,
@@ -51,8 +44,7 @@ export function memberCapacity(limits: HardLimits, configured?: MemoryLimit): Me
 }
 
 /** The parts of a member's budget that a steady load fills. */
-function steadyBytes(limit: MemoryLimit): number {
-  const budget = memberBudget(limit);
+function steadyBytes(budget: MemberBudget): number {
   return (
     budget.storeCacheBytes +
     budget.engineBytes +

@@ -1,6 +1,16 @@
 import { UNLIMITED_MEMORY, encodeUtf8 } from '@conclave/base';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
-import { AlarmAction, AlarmType, EtcdError, KvService, MaintenanceService } from '@conclave/wire';
+import {
+  AlarmAction,
+  AlarmType,
+  EtcdError,
+  ImportService,
+  ImportStep,
+  ImportVersion,
+  KeyValue,
+  KvService,
+  MaintenanceService,
+} from '@conclave/wire';
 import { ApiCluster, startCall } from '../testing/api-cluster.js';
 import { Bench } from '../testing/bench.js';
 
@@ -116,6 +126,17 @@ test("a full quota has etcd's exact message, even if the memory is almost full",
   while (!bench.api.context.memory.isLow) bench.ok(PUT, { key: KEY });
   bench.size.inUse = 2 ** 31;
   expect(bench.status(PUT, { key: KEY })).toBe(`8 ${EtcdError.NO_SPACE}`);
+  bench.size.inUse = 0.76 * 2 ** 31;
+  expect([bench.alarms(), bench.status(PUT, { key: KEY })]).toEqual([1, `8 ${EtcdError.NO_SPACE}`]);
+});
+
+test('a full member accepts an import step without versions, such as a compaction', () => {
+  const bench = new MemoryBench();
+  bench.fill(() => bench.status(PUT, { key: KEY }));
+  const step = { id: 'a', step: ImportStep.FOLLOW };
+  expect(bench.status(ImportService.step.path, step)).not.toContain(EtcdError.NO_SPACE);
+  const versions = [ImportVersion.create({ kv: KeyValue.create({ key: KEY }) })];
+  expect(bench.status(ImportService.step.path, { ...step, versions })).toMatch(refusal('versions'));
 });
 
 test('the smallest member raises the alarm for writes that others accept, and all stay identical', () => {

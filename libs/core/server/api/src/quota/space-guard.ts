@@ -4,7 +4,7 @@
  * Neither can be checked when an entry is applied, because sizes and limits differ between members. The
  * alarm is replicated, so all members then refuse the same entries.
  */
-import { Status } from '@conclave/base';
+import { MEMORY_WARNING_RATIO, Status } from '@conclave/base';
 import { memberProposal } from '@conclave/replica';
 import { AlarmAction, AlarmRequest, AlarmType, EtcdError, RequestField } from '@conclave/wire';
 import type { UnaryCall } from '../call/unary-call.js';
@@ -58,10 +58,10 @@ export class SpaceGuard {
    */
   get noSpaceMessage(): string {
     const memory = this.#memory;
-    const isFuller = memory.ratio > Math.min(1, this.#ports.sizeBytes().inUse / this.#quotaBytes);
-    return memory.isLow && isFuller
-      ? `${EtcdError.NO_SPACE}: ${memory.description}`
-      : EtcdError.NO_SPACE;
+    const quotaUsed = this.#ports.sizeBytes().inUse / this.#quotaBytes;
+    const isMemory =
+      memory.ratio >= 1 ? quotaUsed < 1 : memory.isLow && quotaUsed < MEMORY_WARNING_RATIO;
+    return isMemory ? `${EtcdError.NO_SPACE}: ${memory.description}` : EtcdError.NO_SPACE;
   }
 
   /** A member's memory also fills with the writes that others accept, so it checks without a request. */

@@ -41,14 +41,9 @@ export class StateMemory {
     this.#gauge = new MemoryGauge(probe, 'state');
   }
 
-  /** The state's part of the member's capacity. */
-  get share(): number {
-    return memoryShare(this.#capacity, this.#machine.footprint);
-  }
-
   /** Growth is refused at 1. */
   get ratio(): number {
-    return this.share / STATE_SHARE_MAX;
+    return memoryShare(this.#capacity, this.#machine.footprint) / STATE_SHARE_MAX;
   }
 
   get isLow(): boolean {

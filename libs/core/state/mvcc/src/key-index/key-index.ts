@@ -272,7 +272,7 @@ export class KeyIndex {
   }
 
   /**
-   * Visits the versions from `from` on, without allocating. Returns the position at which the
+   * Visits the versions from `from` on. A key with one version needs no allocation. Returns the position at which the
    * visitor stopped the scan, or null at the end. The index may change between calls.
    */
   scan(from: VersionPosition, visitor: VersionVisitor): VersionPosition | null {

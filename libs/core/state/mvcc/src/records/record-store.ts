@@ -105,6 +105,10 @@ export class RecordStore {
     return this.#epoch;
   }
 
+  get cachedBytes(): number {
+    return this.#written.bytes + this.#cache.bytes + this.#ranged.bytes;
+  }
+
   /** The estimated number of records to process per event-loop iteration. */
   get sliceRows(): number {
     return Math.max(SLICE_ROWS_MIN, Math.floor(SLICE_BYTES / this.#meanBytes));
