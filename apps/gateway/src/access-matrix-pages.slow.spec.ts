@@ -2,9 +2,7 @@
  * The access matrix for web pages: every route and protocol, crossed with the page and with the kind of root's
  * credential. The handler records the credentials that reach it.
  */
-import { readFileSync, readdirSync } from 'node:fs';
 import type { Socket } from 'node:net';
-import { join } from 'node:path';
 import { type Duplex, duplexPair } from 'node:stream';
 import { type CallHandler, NO_PROBE, Status, rejectCall } from '@conclave/base';
 import { ClientEndpoints } from '@conclave/client-endpoints';
@@ -20,7 +18,7 @@ import {
   type Request,
 } from '../../../libs/optional/http-api/src/testing/contract/http-connection.js';
 import { JSON_ROUTES } from './testing/client-port.js';
-import { HTTP_ROUTES, PUBLIC_PATHS, conditionsOf } from './testing/http-routes.js';
+import { HTTP_ROUTES, PUBLIC_PATHS, conditionsOf, pathsInSource } from './testing/http-routes.js';
 
 const LISTED = 'https://app.example';
 const TRUSTED_PAGES = [
@@ -193,22 +191,7 @@ test('every route in the source of the endpoints has a row', () => {
   const operations = ROUTES.flatMap(({ path, methods }) =>
     Object.keys(methods).map((method) => `${method} ${path}`),
   );
-  const packages = [
-    'core/transport/client-endpoints',
-    ...['http-api', 'v2/v2-http', 'console/console-server', 'pprof'].map(
-      (name) => `optional/${name}`,
-    ),
-  ];
-  const literals = packages.flatMap((name) => {
-    const folder = join(__dirname, '../../../libs', name, 'src');
-    const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
-      (file) => file.endsWith('.ts') && !/spec|testing/.test(file),
-    );
-    return files.flatMap(
-      (file) =>
-        readFileSync(join(folder, file), 'utf8').match(/(?<=')\/[a-z][a-z\d/]+(?=')/g) ?? [],
-    );
-  });
+  const literals = pathsInSource();
   expect(literals).toContain('/metrics');
   const routes = [...operations, ...literals.map((path) => ` ${path}`)];
   expect(routes.filter((route) => !rows.some((row) => row.includes(route)))).toEqual([]);

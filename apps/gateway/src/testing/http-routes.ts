@@ -1,4 +1,6 @@
 /** The rows of the access matrix for HTTP routes. */
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { decodeUtf8 } from '@conclave/base';
 import type { MethodRow } from '@conclave/wire';
 import { KEY } from '../../../../libs/core/server/api/src/testing/sample-requests.js';
@@ -58,3 +60,24 @@ export const PUBLIC_PATHS = [
   '/v2/stats/leader',
   '/version',
 ];
+
+const ENDPOINT_PACKAGES = [
+  'core/transport/client-endpoints',
+  ...['http-api', 'v2/v2-http', 'console/console-server', 'pprof'].map(
+    (name) => `optional/${name}`,
+  ),
+];
+
+/** Returns the paths in the source of the endpoints, because most endpoints have no table of routes. */
+export function pathsInSource(): string[] {
+  return ENDPOINT_PACKAGES.flatMap((name) => {
+    const folder = join(__dirname, '../../../../libs', name, 'src');
+    const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
+      (file) => file.endsWith('.ts') && !/spec|testing/.test(file),
+    );
+    return files.flatMap(
+      (file) =>
+        readFileSync(join(folder, file), 'utf8').match(/(?<=')\/[a-z][a-z\d/]+(?=')/g) ?? [],
+    );
+  });
+}
