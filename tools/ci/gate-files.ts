@@ -42,6 +42,7 @@ const FAULTS = [
   'chaos/failpoints',
   'chaos/faults',
   'chaos/kill-rounds',
+  'chaos/leaks',
   'cli/locks-and-pipes',
   'cluster/corruption',
   'discovery/stalled-bootstrap',

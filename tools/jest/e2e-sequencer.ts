@@ -3,6 +3,7 @@ import Sequencer from '@jest/test-sequencer';
 
 /** Longest first. The other files follow in Jest's order: by previous duration, or else by size. */
 export const LONGEST_FILES = [
+  'chaos/leaks.spec.ts',
   'docs/production.spec.ts',
   'release/reversible-upgrade.spec.ts',
   'membership/recovery-procedures.spec.ts',

@@ -23,8 +23,9 @@ import { type ClientTls, until } from '../process.js';
 export interface BystanderOptions {
   /** The client URL of a gateway, or of a member that keeps running. */
   readonly endpoint: string;
-  readonly user: string;
-  readonly password: string;
+  /** Omit both if authentication is disabled. */
+  readonly user?: string;
+  readonly password?: string;
   /** The user must be able to read and write this prefix. Bystanders can share it. */
   readonly prefix: string;
   /** Called for each new connection, so it can return renewed files. The default is plaintext. */
@@ -95,7 +96,7 @@ export class Bystander {
   }
 
   async #start(): Promise<void> {
-    this.#metadata = { token: await this.#logIn() };
+    if (this.#options.user !== undefined) this.#metadata = { token: await this.#logIn() };
     const { ID, header } = await this.#call(LeaseService.leaseGrant, { TTL: LEASE_SECONDS });
     this.leaseId = ID;
     this.#keepLeaseAlive();
@@ -107,7 +108,8 @@ export class Bystander {
 
   /** Uses a new connection, as a restarted instance of the service would. */
   async #logIn(): Promise<string> {
-    const { user: name, password } = this.#options;
+    const { user: name, password = '' } = this.#options;
+    if (name === undefined) return '';
     const client = this.#connect();
     try {
       return (await client.call(AuthService.authenticate, { name, password })).token;
