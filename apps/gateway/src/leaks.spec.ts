@@ -74,7 +74,7 @@ const KEY = encodeUtf8('key');
 
 /** Three members with little memory, which clients reach through a gateway. */
 class Site {
-  readonly cluster = new ApiCluster({ memoryCapacities: [CAPACITY, CAPACITY, CAPACITY] }).settle();
+  readonly cluster = new ApiCluster({ capacities: [CAPACITY, CAPACITY, CAPACITY] }).settle();
   readonly links = new MemoryLinks(
     this.cluster,
     this.cluster.members.map(({ peerUrl }) => peerUrl),

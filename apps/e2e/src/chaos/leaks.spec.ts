@@ -97,15 +97,6 @@ linuxOnly(describe)('stored data', () => {
     expect(site.excessMib).toEqual({});
   });
 
-  it('is refused in time if only the old generation of the heap is limited', async () => {
-    const env = { NODE_OPTIONS: '--max-old-space-size=48' };
-    site = await LimitedCluster.start({ members: 1, gateways: 0 }, 'heap', env);
-    const client = site.connect();
-    const leak = new Leak((index) => STORED_CASES['v2-keys'].create(client, index));
-    for (const error of await leak.untilRefused())
-      expect(error).toContain("the member's memory is");
-  });
-
   it('names the limit that a member needs, if its data no longer fits', async () => {
     site = await LimitedCluster.start({ members: 1, gateways: 0 }, 'heap', heapLimit(256));
     const member = site.cluster.members[0] as MemberSlot;

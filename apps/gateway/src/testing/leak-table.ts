@@ -69,10 +69,6 @@ const PROFILES = bound('SECONDS_MAX', 'optional/pprof/src/pprof-page.ts');
 const MEMBERS: Uncounted = {
   reason: 'The IDs of removed members are retained forever. Only root can add and remove members.',
 };
-const PASSWORD_HASHES: Uncounted = {
-  reason:
-    'A hash that root supplies can be as large as a request. It counts, but is never refused.',
-};
 
 /** A write of keys also records its author, and its write ID if it has one. */
 const WRITE = [AUTHORS, WRITE_IDS];
@@ -119,7 +115,7 @@ export const RPC_CREATIONS: Readonly<Record<string, Rows>> = {
     Authenticate: [TOKENS],
     UserAdd: ['users'],
     UserGrantRole: ['users'],
-    UserChangePassword: [PASSWORD_HASHES],
+    UserChangePassword: ['users'],
     RoleAdd: ['roles'],
     RoleGrantPermission: ['roles'],
     ...nothing('AuthEnable', 'AuthDisable', 'AuthStatus'),

@@ -8,24 +8,23 @@ import { REPO_ROOT } from '../paths.js';
 import { type HttpServerProcess, healthy, httpGet, runApp, until } from '../process.js';
 
 const MIB = 2 ** 20;
-/** The smallest limit that leaves a member more than its minimum capacity. */
-const CONTAINER_BYTES = 160 * MIB;
+/** The smallest limit that the sizing guide recommends. */
+const CONTAINER_BYTES = 256 * MIB;
 const PRELOAD = join(REPO_ROOT, 'apps/e2e/src/testing/leaks/container-limit.cjs');
 const SAMPLE_MS = 20;
 /** Detects a hang. A busy machine can delay a request behind all others of a leak. */
 const DEADLINE_MS = 60_000;
 
-/** The default size of the young generation depends on the machine and the version of Node.js. */
 export function heapLimit(mib: number): Record<string, string> {
-  return { NODE_OPTIONS: `--max-old-space-size=${mib} --max-semi-space-size=1` };
+  return { NODE_OPTIONS: `--max-old-space-size=${mib}` };
 }
 
 /** V8 enforces the heap limit. The container's limit is simulated, and `excessMib` reports a violation. */
 const ENVIRONMENTS = {
   heap: heapLimit(48),
   container: {
-    // Node.js chooses about this heap limit in a small container.
-    NODE_OPTIONS: `--max-old-space-size=256 --require ${JSON.stringify(PRELOAD)}`,
+    // Node.js chooses these sizes in a small container.
+    NODE_OPTIONS: `--max-old-space-size=256 --max-semi-space-size=1 --require ${JSON.stringify(PRELOAD)}`,
     E2E_MEMORY_LIMIT_BYTES: String(CONTAINER_BYTES),
   },
 };

@@ -48,7 +48,7 @@ const SAME_KEYS = KvService.txn.request.encode(
 
 async function compact(client: RawClient, site: LimitedCluster): Promise<void> {
   const { header } = await client.range({ key: encodeUtf8('any-key') });
-  await site.cli('compaction', String(header?.revision));
+  await site.cli('compaction', '--physical', '--command-timeout=5m', String(header?.revision));
 }
 
 /** A compaction does not free the keys that its own revision deleted. */
@@ -84,7 +84,10 @@ export const STORED_CASES = {
     kind: 'keys',
     create: (client, index) => client.txn(newKeys(index, 200)),
     async free(client, site) {
-      await site.cli('del', '--prefix', PREFIX);
+      for (const digit of '0123456789abcdef') {
+        await site.cli('del', '--prefix', PREFIX + digit);
+        await compact(client, site);
+      }
       await compactDeletedKeys(client, site);
     },
   },

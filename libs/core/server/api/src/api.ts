@@ -51,9 +51,8 @@ export class Api implements CallHandler {
 
   constructor(options: ApiOptions, ports: ApiPorts) {
     this.context = new ApiContext(options, ports);
-    const { heapBytes, totalBytes, lentBytes = 0 } = options.memoryCapacity;
     this.clients = new ClientBudget({
-      capacity: { heapBytes, totalBytes: totalBytes + lentBytes },
+      capacity: options.memoryCapacity,
       stateShare: (capacity) => memoryShare(capacity, ports.replica.machine.footprint),
       cachedBytes: () => ports.replica.machine.store.cachedBytes,
       streamBytes: STREAM_BYTES,

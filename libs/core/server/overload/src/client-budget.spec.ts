@@ -14,13 +14,13 @@ class Bench {
   readonly series: object[] = [];
   readonly budget: ClientBudget;
 
-  constructor(totalBytes = Infinity) {
+  constructor(totalBytes = Infinity, lentBytes = 0) {
     const probe: Probe = {
       ...NO_PROBE,
       gauge: (_name, ratio, labels) => void this.series.push({ ratio, ...labels }),
       log: (_level, _text, fields = {}) => void this.warnings.push(fields),
     };
-    const capacity = { heapBytes: HEAP_BYTES, totalBytes };
+    const capacity = { heapBytes: HEAP_BYTES, totalBytes, lentBytes };
     const stateShare = (): number => this.stateShare;
     const cachedBytes = (): number => this.cachedBytes;
     this.budget = new ClientBudget({ capacity, stateShare, cachedBytes, streamBytes: 0, probe });
@@ -132,7 +132,7 @@ describe('ClientBudget', () => {
   });
 
   it('leaves to the caches what they take, up to a half', () => {
-    const bench = new Bench(HEAP_BYTES);
+    const bench = new Bench(0.75 * HEAP_BYTES, 0.25 * HEAP_BYTES);
     bench.open('host', '').grow(0, 0.33 * HEAP_BYTES);
     const ratios = [0, 0.25, 2].map((share, i) => {
       bench.cachedBytes = share * HEAP_BYTES;

@@ -216,8 +216,11 @@ export class ClientBudget {
     if (nowMs - this.#polledMs < POLL_MS) return;
     this.#polledMs = nowMs;
     const { capacity, cachedBytes, stateShare, probe } = this.#options;
-    const uncachedBytes = capacity.totalBytes - (cachedBytes?.() ?? 0);
-    const totalBytes = Math.max(uncachedBytes, (1 - CACHED_SHARE_MAX) * capacity.totalBytes);
+    const allBytes = capacity.totalBytes + (capacity.lentBytes ?? 0);
+    const totalBytes = Math.max(
+      allBytes - (cachedBytes?.() ?? 0),
+      (1 - CACHED_SHARE_MAX) * allBytes,
+    );
     this.#capacity = { ...capacity, totalBytes };
     this.#available = 1 - Math.min(stateShare(this.#capacity), STATE_SHARE_MAX);
     const { usage } = this;

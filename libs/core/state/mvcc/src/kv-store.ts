@@ -37,7 +37,12 @@ import {
   replay,
 } from './migration/live-import.js';
 import type { KeyGlob } from './ranges/key-glob.js';
-import { HashQueue, type ScrubSlice, scrubSlice } from './read/hash-read.js';
+import {
+  HASH_BYTES_PER_VERSION,
+  HashQueue,
+  type ScrubSlice,
+  scrubSlice,
+} from './read/hash-read.js';
 import { HistoryRead, RecordRead, unchangedUntil } from './read/history-read.js';
 import { startRange, startRead, startResponse } from './read/range-read.js';
 import { ReadTxn, WriteResponseRead } from './read/write-response.js';
@@ -69,6 +74,9 @@ import type {
 import type { UsageTracker } from './usage/usage-tracker.js';
 import { WriteTxn, copiedBytes, readAhead } from './write/write-txn.js';
 import { IndexReader } from './read/index-reader.js';
+
+/** Measured. The index keeps replacing its buffers with larger ones, and the allocator retains the gaps. */
+const FRAGMENTATION = 1.2;
 
 const EMPTY_INDEX = { checkpoint: 0, changes: 0 };
 
@@ -111,8 +119,11 @@ export class KvStore implements MvccStore {
     return this.#state.records.cachedBytes + this.#state.responseCache.bytes;
   }
 
+  /** The memory of the key index, with what a compaction needs in addition. */
   get footprint(): Footprint {
-    return this.#state.index.footprint;
+    const { footprint, versions } = this.#state.index;
+    const nativeBytes = FRAGMENTATION * footprint.nativeBytes + HASH_BYTES_PER_VERSION * versions;
+    return { heapBytes: footprint.heapBytes, nativeBytes };
   }
 
   get usage(): UsageTracker {

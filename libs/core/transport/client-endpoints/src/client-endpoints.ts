@@ -84,13 +84,21 @@ const HTTP_LIMITS = { headersMs: CONNECTION_SETUP_MS, idleMs: 2 * 3600 * 1000 };
 const SPARE_STREAMS = 256;
 const STREAMS_MAX = 2 ** 32 - 1;
 
-/** Returns the limits of a connection, and the limit on the streams of one method. */
-function withSpareStreams(limits: GrpcLimits): [GrpcLimits, number] {
+/** Returns the limits of a connection, and a function that charges the calls of a handler to `clients`. */
+function withBudget(
+  limits: GrpcLimits,
+  clients: ClientBudget | null,
+): [GrpcLimits, (handler: CallHandler) => CallHandler] {
+  if (clients === null) return [limits, (handler) => handler];
   const configured = limits.concurrentStreamsMax;
   // An operator who lowers the limit expects clients to queue their calls, as with etcd.
-  if (configured < DEFAULT_GRPC_LIMITS.concurrentStreamsMax) return [limits, Infinity];
+  if (configured < DEFAULT_GRPC_LIMITS.concurrentStreamsMax)
+    return [limits, (handler) => withClientBudget(handler, clients)];
   const concurrentStreamsMax = Math.min(STREAMS_MAX, configured + SPARE_STREAMS);
-  return [{ ...limits, concurrentStreamsMax }, configured];
+  return [
+    { ...limits, concurrentStreamsMax },
+    (handler) => withClientBudget(handler, clients, configured),
+  ];
 }
 
 export class ClientEndpoints {
@@ -129,9 +137,7 @@ export class ClientEndpoints {
     const meter = { probe, extensive, slowMs, nowMs: (): number => performance.now() };
     const clients = (this.#clients = ports.clients ?? null);
     const limits = grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits });
-    const [connectionLimits, streamsMax] = withSpareStreams(limits);
-    const budgeted = (inner: CallHandler): CallHandler =>
-      clients === null ? inner : withClientBudget(inner, clients, streamsMax);
+    const [connectionLimits, budgeted] = withBudget(limits, clients);
     const services = etcdServices(
       budgeted(handler),
       budgeted(this.#health),

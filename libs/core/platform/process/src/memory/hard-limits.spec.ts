@@ -1,3 +1,4 @@
+import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { hardLimits } from './hard-limits.js';
 
 const MIB = 2 ** 20;
@@ -29,7 +30,7 @@ const V1_CONTAINER = {
   '/sys/fs/cgroup/memory/memory.limit_in_bytes': `${2_048 * MIB}\n`,
 };
 
-test.each([
+linuxOnly(test).each([
   ['a hard limit', v2('max', `${256 * MIB}`), 256],
   ['a soft limit below a hard one', v2(`${256 * MIB}`, `${1_024 * MIB}`), 1_024],
   ['only a soft limit', v2(`${256 * MIB}`, 'max'), 16_384],

@@ -40,6 +40,9 @@ import { awaitFeature } from '../maintenance/upgrade.js';
 import { TOKEN_LETTERS } from './access.js';
 import type { AuthPorts } from '../options.js';
 
+/** A bcrypt hash in base64. A password can be changed to one even if the memory is full. */
+const USUAL_HASH_LENGTH = 80;
+
 /** Returns a method that validates a request by decoding it, and proposes its original bytes. */
 function change<T>(field: number, codec: Codec<T>): UnaryMethod {
   return (api, call, body) => {
@@ -94,6 +97,7 @@ export function userAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
 export function userChangePassword(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { name, password, hashedPassword } = AuthUserChangePasswordRequest.decode(body);
   if (decodeBase64(hashedPassword) === null) return call.fail('bad-auth-management');
+  if (hashedPassword.length > USUAL_HASH_LENGTH && !api.space.admitToMemory(call)) return;
   const set = (hash: string): void => {
     const request = { name, password: '', hashedPassword: hash };
     const encoded = AuthUserChangePasswordRequest.encode(request);

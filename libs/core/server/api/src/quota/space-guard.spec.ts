@@ -130,6 +130,19 @@ test("a full quota has etcd's exact message, even if the memory is almost full",
   expect([bench.alarms(), bench.status(PUT, { key: KEY })]).toEqual([1, `8 ${EtcdError.NO_SPACE}`]);
 });
 
+test('a full member accepts a new password, but no oversized hash', () => {
+  const bench = new MemoryBench();
+  bench.ok('/etcdserverpb.Auth/UserAdd', { name: 'ann', password: 'old' });
+  bench.fill(() => bench.status(PUT, { key: KEY }));
+  const change = (fields: object): string =>
+    bench.status('/etcdserverpb.Auth/UserChangePassword', { name: 'ann', ...fields });
+  expect([change({ password: 'new' }), change({ hashedPassword: 'A'.repeat(80) })]).toEqual([
+    OK,
+    OK,
+  ]);
+  expect(change({ hashedPassword: 'A'.repeat(84) })).toMatch(refusal('versions'));
+});
+
 test('a full member accepts an import step without versions, such as a compaction', () => {
   const bench = new MemoryBench();
   bench.fill(() => bench.status(PUT, { key: KEY }));

@@ -28,11 +28,13 @@ const SLICE_FACTOR = 8;
 const SKIP_COST = 1 / 4;
 /** A pass collects at least this many times `rangeSliceRows` versions, which take 6 MiB. */
 const PASS_FACTOR = 256;
-/** With this many passes, the table takes about 3 bytes for each version in the index. */
+/** More passes would need less memory, but each scans the whole index. */
 const PASSES_MAX = 8;
 /** With this many samples for each, the passes differ in size by a few percent. */
 const SAMPLES_PER_PASS = 256;
 const TABLE_HEADROOM = 1.2;
+/** The table has six columns in use, of four bytes each. */
+export const HASH_BYTES_PER_VERSION = (24 * TABLE_HEADROOM) / PASSES_MAX;
 const GOLDEN_RATIO = 0.618_033_988_75;
 
 interface Position {
