@@ -61,6 +61,25 @@ describe('EarlyCollector', () => {
     expect(trim).toHaveBeenCalledTimes(trims);
   });
 
+  it.each([
+    [280, 0],
+    [290, 1],
+  ])('at %i MiB, a second collection that frees little causes %i trims', (resident, trims) => {
+    const trim = jest.fn();
+    let mib = 250;
+    const memory = {
+      residentBytes: () => mib * MIB,
+      oldSpaceBytes: () => 0,
+      collect: () => 0,
+      trim,
+    };
+    const collector = new EarlyCollector(256 * MIB, memory);
+    collector.beforeAllocating(MIB);
+    mib = resident;
+    collector.beforeAllocating(MIB);
+    expect(trim).toHaveBeenCalledTimes(trims);
+  });
+
   it('has freed dead buffers when a collection returns', () => {
     const memory = processMemory();
     const buffers = Array.from({ length: 4 }, () => new ArrayBuffer(16 * MIB));

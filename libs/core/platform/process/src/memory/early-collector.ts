@@ -11,6 +11,8 @@ const TIGHT_SHARE = 7 / 8;
 const TIGHT_GROWTH_SHARE = 1 / 64;
 /** The resident size includes about this much of the program's files, which the kernel can reclaim. */
 const FILE_BYTES = 64 * 2 ** 20;
+/** This far above the limit, little is left even without the files, so each collection also trims. */
+const CRITICAL_BYTES = FILE_BYTES / 2;
 /** A forced collection is not incremental. With more small objects, it could delay heartbeats. */
 const OLD_SPACE_BYTES_MAX = 64 * 2 ** 20;
 /** In a larger process, a trim could delay heartbeats too. */
@@ -54,7 +56,8 @@ export class EarlyCollector {
     if (spareBytes < 0 && hasGrown && memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
       // A process grows again after a trim, so trimming every time would cause continual collections.
       const hasFreedMuch = memory.collect() >= GROWTH_SHARE * this.#limitBytes;
-      if (hasFreedMuch && residentBytes < TRIMMED_BYTES_MAX) memory.trim();
+      const isCritical = isTight && residentBytes + bytes > this.#limitBytes + CRITICAL_BYTES;
+      if ((hasFreedMuch || isCritical) && residentBytes < TRIMMED_BYTES_MAX) memory.trim();
       this.#lowestBytes = memory.residentBytes();
     }
     return spareBytes;

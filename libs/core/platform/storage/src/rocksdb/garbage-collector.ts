@@ -3,9 +3,13 @@
  * by table count and size, so an idle database would never free it. Its own blob collection is off,
  * because it rewrites the oldest quarter of all values in every compaction, even without garbage.
  */
+import { announceAllocation } from '@conclave/base';
 import { FORCE_BLOB_COLLECTION, FORCE_LOWEST, type RocksDatabase } from './binding.js';
 import { countFilesToRewrite, listBlobFiles } from './blob-files.js';
 import type { TableSizes } from './table-sizes.js';
+
+/** The measured memory for a compaction of all tables. */
+const COMPACTION_BYTES = 32 * 2 ** 20;
 
 /** Collection starts above the first share of garbage in the blob files, and aims at the second. */
 const GARBAGE_SHARE_START = 0.25;
@@ -35,6 +39,7 @@ export class GarbageCollector {
 
   /** Compacts all tables, and then collects blob files: all with garbage if `isComplete` is set. */
   async reclaim(isComplete: boolean): Promise<void> {
+    announceAllocation(COMPACTION_BYTES);
     this.#reclaiming = true;
     try {
       await this.#collecting;
