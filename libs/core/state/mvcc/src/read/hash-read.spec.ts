@@ -125,7 +125,7 @@ test('finds altered and missing records, even if they are cached', () => {
 test(`hashing in several passes equals hashing in one (SEED=${SEED})`, () => {
   const random = new Random(SEED);
   // With these options, a pass covers 256 versions.
-  const at = new StoreHarness({ rangeSliceRows: 1 });
+  const at = new StoreHarness({ rangeSliceRows: 1, cacheBytesMax: 2 ** 20 });
   for (let round = 0; round < 4; round++) {
     for (let i = 0; i < 900; i++) {
       const key = encodeUtf8(`k${random.below(random.pick([5, 2_000]))}`);

@@ -28,6 +28,8 @@ const SLICE_FACTOR = 8;
 const SKIP_COST = 1 / 4;
 /** A pass collects at least this many times `rangeSliceRows` versions, which take 6 MiB. */
 const PASS_FACTOR = 256;
+/** With large caches, a pass collects more. Its table then takes about a fifth of their size. */
+const CACHE_BYTES_PER_FACTOR = 128_000;
 /** More passes would need less memory, but each scans the whole index. */
 const PASSES_MAX = 8;
 /** With this many samples for each, the passes differ in size by a few percent. */
@@ -137,7 +139,8 @@ function* hashSteps(
     }
   }
   const { versions } = index;
-  const passes = Math.min(PASSES_MAX, Math.ceil(versions / (PASS_FACTOR * options.rangeSliceRows)));
+  const factor = Math.max(PASS_FACTOR, options.cacheBytesMax / CACHE_BYTES_PER_FACTOR);
+  const passes = Math.min(PASSES_MAX, Math.ceil(versions / (factor * options.rangeSliceRows)));
   const samples: Position[] = [];
   if (passes > 1) {
     const share = (passes * SAMPLES_PER_PASS) / versions;
