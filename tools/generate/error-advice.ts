@@ -258,8 +258,8 @@ export const MEMORY_ERRORS: readonly DocumentedError[] = [
   ],
   [
     'INVALID_ARGUMENT',
-    'etcdserver: request is too large: the member has too little memory to delete <count> keys at once; delete about <count> keys at a time, and run a physical compaction after each delete',
-    'Delete narrower prefixes or ranges. Earlier deletes hold memory until they are on disk, and `conclavectl compaction --physical REVISION` waits for that.',
+    'etcdserver: request is too large: the member has too little memory to delete <count> keys at once; delete about <count> keys at a time, and compact the history to free their memory',
+    'Delete narrower prefixes or ranges. Deleted keys take memory until a compaction, which permanently deletes history.',
   ],
   [
     'INVALID_ARGUMENT',

@@ -7,7 +7,7 @@
  * After a stream fails, its watches resume at the next endpoint, with backoff, after the last revision
  * that each has delivered.
  */
-import { Status, type StatusCode, timerMs } from '@conclave/base';
+import { CLIENT_MEMORY_FULL, Status, type StatusCode, timerMs } from '@conclave/base';
 import { EtcdError, type WatchResponse } from '@conclave/wire';
 import { backoffMs } from '../calls/backoff.js';
 import type { Caller } from '../calls/caller.js';
@@ -123,7 +123,10 @@ export class WatchHub implements WatchStreamEvents {
   rejected(stream: WatchStream, watcher: Watcher, response: WatchResponse): void {
     this.#streams.delete(watcher);
     const [, name = '', text = ''] = CANCEL_REASON.exec(response.cancelReason) ?? [];
-    const status = STATUS_BY_NAME[name] ?? Status.INVALID_ARGUMENT;
+    const isFull = text === CLIENT_MEMORY_FULL;
+    const status = isFull
+      ? Status.RESOURCE_EXHAUSTED
+      : (STATUS_BY_NAME[name] ?? Status.INVALID_ARGUMENT);
     const { endpoint } = stream;
     const { compactRevision } = response;
     if (this.#invalidateStaleToken(stream, watcher, status, text)) this.assign(watcher);
@@ -135,6 +138,9 @@ export class WatchHub implements WatchStreamEvents {
       // A cancellation without a reason is not caused by the request, so retry.
       const error = new ClientError('unavailable', 'the server canceled the watch', { endpoint });
       this.#retryLater([watcher], error);
+    } else if (isFull && watcher.hasStarted) {
+      // The application has only resumed a watch, so it waits as in an outage.
+      this.#retryLater([watcher], errorFromStatus(status, text, { endpoint }));
     } else watcher.buffer.fail(errorFromStatus(status, text, { endpoint }));
     if (stream.isEmpty) this.#drop(stream);
   }

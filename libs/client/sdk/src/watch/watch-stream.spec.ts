@@ -1,4 +1,11 @@
-import { type Channel, type ClientCallEvents, encodeUtf8, NO_CALL, Status } from '@conclave/base';
+import {
+  CLIENT_MEMORY_FULL,
+  type Channel,
+  type ClientCallEvents,
+  encodeUtf8,
+  NO_CALL,
+  Status,
+} from '@conclave/base';
 import { until } from '@conclave/testkit/until';
 import { EtcdError, Event, KeyValue, WatchRequest, WatchResponse } from '@conclave/wire';
 import { Channels } from '../calls/channels.js';
@@ -85,6 +92,23 @@ test('a rejected watch does not block the next one', async () => {
   server.respond({ created: true, watchId: 0 });
   server.sendPut(0, 'b');
   expect(await nextKey(b)).toBe('b');
+});
+
+test('a server without memory fails a new watch, but one that has started waits for it', async () => {
+  const started = client.watch('a');
+  server.respond({ created: true, watchId: 0 });
+  const refusal = { created: true, canceled: true, watchId: -1, cancelReason: CLIENT_MEMORY_FULL };
+  const refused = client.watch('b');
+  server.respond(refusal);
+  await expect(refused.started).rejects.toMatchObject({ code: 'resource-exhausted' });
+  server.respond({ canceled: true, watchId: 0 });
+  for (const response of [refusal, { created: true, watchId: 7 }]) {
+    server.requests.length = 0;
+    await until('the watch resumes', () => server.requests.includes('create a'));
+    server.respond(response);
+  }
+  server.sendPut(7, 'a');
+  expect(await nextKey(started)).toBe('a');
 });
 
 test('a watch moves from a learner to the next endpoint', async () => {

@@ -131,6 +131,25 @@ describe('ClientBudget', () => {
     expect(bench.evicted).toEqual(Array.from({ length: 20 }, (_, i) => `leaking:${i}`));
   });
 
+  it('evicts the watches of equal hosts, but not their renewals or connections', () => {
+    const bench = new Bench();
+    for (let i = 0; i < 20; i++) {
+      bench.open(`host${i}`, '', 'connection').grow(10 * KIB, 0);
+      bench.open(`host${i}:1`, KEEP_ALIVE, 'renewal').grow(3 * KIB, 0);
+      bench.open(`host${i}:1`, WATCH, 'watches').add(0.04 * HEAP_BYTES);
+    }
+    bench.stateShare = 0.5;
+    bench.budget.poll(0);
+    expect(bench.evicted).toEqual(Array.from({ length: 8 }, () => 'watches'));
+  });
+
+  it('blames one large client rather than a proxy with many small ones', () => {
+    const bench = new Bench();
+    for (let i = 0; i < 200; i++) bench.open(`proxy:${i}`).add(0.0025 * HEAP_BYTES);
+    bench.open('leaking:1').add(0.47 * HEAP_BYTES);
+    expect(bench.budget.usage.owner).toBe('leaking:1');
+  });
+
   it('leaves to the caches what they take, up to a half', () => {
     const bench = new Bench(0.75 * HEAP_BYTES, 0.25 * HEAP_BYTES);
     bench.open('host', '').grow(0, 0.33 * HEAP_BYTES);

@@ -6,7 +6,7 @@
  * therefore refused first, and its refusal leaves memory for the others.
  *
  * The budget shrinks as a member's replicated state grows, or as a gateway's caches fill. If it is then
- * overdrawn, the largest host loses its newest calls, and only then its connections.
+ * overdrawn, the newest charges of the largest *group* are evicted: the accounts of one host and method.
  *
  * Invariant: `#used` is the sum of all accounts and of the shared bytes. An account exists while it has
  * charges.
@@ -43,6 +43,9 @@ const POLL_MS = 1_000;
 const WARNING_MS = 60_000;
 /** Below this ratio, the metric names no client, because each new address would create a series. */
 const NAMED_FROM_RATIO = 0.5;
+
+/** If no account holds this part, a leak is spread over connections, so the largest group is named. */
+const DOMINANT_SHARE = 1 / 4;
 
 export type ChargeKind = 'watches' | 'streams' | 'connections';
 
@@ -197,19 +200,18 @@ export class ClientBudget {
 
   /** The ratio is 1 when the largest account is refused. O(accounts). */
   get usage(): MemoryUsage {
-    let held = 0;
-    for (const { owner, method } of this.#allAccounts())
-      held = Math.max(held, this.#heldBy(owner, method));
-    const ratio = (this.#share(this.#used) + held / FREE_FACTOR) / this.#available;
-    let largest: Account | null = null;
-    // Grouping by host takes time, so it waits until the result is reported.
-    for (const account of ratio < NAMED_FROM_RATIO
-      ? this.#allAccounts()
-      : (this.#hosts()[0] ?? [])) {
-      if (largest === null || this.#share(account) > this.#share(largest)) largest = account;
+    let [largest, held] = [null as Account | null, 0];
+    for (const account of this.#allAccounts()) {
+      const share = this.#heldBy(account.owner, account.method);
+      if (share > held) [largest, held] = [account, share];
     }
+    const used = this.#share(this.#used);
+    const ratio = (used + held / FREE_FACTOR) / this.#available;
     if (largest === null) return { ratio, kind: 'connections', owner: '' };
-    return { ratio, kind: largest.kind, owner: ratio < NAMED_FROM_RATIO ? '' : largest.owner };
+    if (ratio < NAMED_FROM_RATIO) return { ratio, kind: largest.kind, owner: '' };
+    const { kind, owner } =
+      held >= DOMINANT_SHARE * used ? largest : (this.#byGroup()[0] ?? largest);
+    return { ratio, kind, owner };
   }
 
   poll(nowMs: number): void {
@@ -240,10 +242,8 @@ export class ClientBudget {
   }
 
   #evict(): number {
-    const rank = (account: Account): number => (account.method === '' ? 0 : this.#share(account));
-    const accounts = this.#hosts().flatMap((own) => own.sort((a, b) => rank(b) - rank(a)));
     let evicted = 0;
-    for (const { charges } of accounts) {
+    for (const { charges } of this.#byGroup()) {
       for (const charge of [...charges].reverse()) {
         const fits = this.#share(this.#used) <= this.#available;
         if (fits || evicted === EVICTIONS_PER_POLL) return evicted;
@@ -255,17 +255,19 @@ export class ClientBudget {
     return evicted;
   }
 
-  /** Returns the accounts of each host, the largest host first. A leak may be spread over its connections. */
-  #hosts(): Account[][] {
-    const hosts = new Map<string, { share: number; accounts: Account[] }>();
+  /** Returns all accounts, those of the largest group first, and the largest of a group first. */
+  #byGroup(): Account[] {
+    const groups = new Map<string, { share: number; accounts: Account[] }>();
     for (const account of this.#allAccounts()) {
-      const name = hostOf(account.owner);
-      const host = hosts.get(name) ?? { share: 0, accounts: [] };
-      hosts.set(name, host);
-      host.share += this.#share(account);
-      host.accounts.push(account);
+      const name = `${hostOf(account.owner)} ${account.method}`;
+      const group = groups.get(name) ?? { share: 0, accounts: [] };
+      groups.set(name, group);
+      group.share += this.#share(account);
+      group.accounts.push(account);
     }
-    return [...hosts.values()].sort((a, b) => b.share - a.share).map(({ accounts }) => accounts);
+    return [...groups.values()]
+      .sort((a, b) => b.share - a.share)
+      .flatMap(({ accounts }) => accounts.sort((a, b) => this.#share(b) - this.#share(a)));
   }
 
   *#allAccounts(): Generator<Account> {

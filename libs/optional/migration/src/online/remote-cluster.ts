@@ -7,7 +7,7 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Status, toByteString } from '@conclave/base';
+import { CLIENT_MEMORY_FULL, Status, toByteString } from '@conclave/base';
 import { type Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import { OUTAGE, isTransient } from '@conclave/sdk/transient';
 import {
@@ -298,6 +298,7 @@ export function isTooLarge({ message }: ClientError): boolean {
 /** Returns true if a retry may succeed, for example after a lost connection or an election. */
 export function mayRetryTransfer(error: unknown): boolean {
   if (!(error instanceof ClientError) || isTooLarge(error)) return false;
+  if (error.message.includes(CLIENT_MEMORY_FULL)) return true;
   return error.origin !== 'handler' || isTransient(error, [...OUTAGE, EtcdError.TOO_MANY_REQUESTS]);
 }
 

@@ -22,8 +22,10 @@ function importStep(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   announceAllocation(body.length);
   const request = ImportRequest.decode(body);
   const parts = splitStep(request);
-  // A step without versions may be the compaction that frees the space.
-  if (request.versions.length > 0 && !api.space.admit(call, body.length)) return;
+  const { leases } = api.replica.machine;
+  // A step that adds nothing may be the compaction or the revocation that frees the space.
+  const adds = request.versions.length > 0 || request.leases.some(({ ID }) => !leases.exists(ID));
+  if (adds && !api.space.admit(call, body.length)) return;
   // A session would treat the later parts as duplicates of the first.
   if (parts.length === 1 || call.session !== 0n) api.write(call, RequestField.IMPORT, body);
   else writeParts(api, call, parts);

@@ -10,8 +10,9 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import * as v8 from 'node:v8';
 import { type Probe, onLargeAllocation } from '@conclave/base';
 import { SYSTEM_CLOCK } from '../host.js';
-import { EarlyCollector } from './early-collector.js';
+import { EarlyCollector, processMemory } from './early-collector.js';
 import { MallocTrimmer, fixMmapThreshold, limitMallocArenas } from './glibc.js';
+import { hardLimits } from './hard-limits.js';
 import type { GatewayBudget, HeapBudget, MemberBudget, MemoryLimit } from './memory-budget.js';
 
 /** Below this limit, a member has no headroom for large buffers, or for free memory that glibc retains. */
@@ -32,7 +33,7 @@ export function applyMemoryBudget(
   const isSizedByOperator = /semi[-_]space/.test(nodeOptions);
   const sizer = isSizedByOperator ? null : new HeapSizer(budget, setFlagsFromString);
   observeCollections(sizer);
-  const collector = new EarlyCollector(limit.bytes);
+  const collector = new EarlyCollector(limit.bytes, processMemory(), hardLimits().totalBytes);
   onLargeAllocation((bytes) => {
     if (collector.beforeAllocating(bytes) < YOUNG_BYTES_MAX) sizer?.holdGrowth(heapUsage());
   });

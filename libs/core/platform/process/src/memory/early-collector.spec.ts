@@ -62,9 +62,10 @@ describe('EarlyCollector', () => {
   });
 
   it.each([
-    [280, 0],
-    [290, 1],
-  ])('at %i MiB, a second collection that frees little causes %i trims', (resident, trims) => {
+    [280, 256, 0],
+    [290, 256, 1],
+    [290, Infinity, 0],
+  ])('at %i MiB of %d, a collection that frees little causes %i trims', (resident, hard, trims) => {
     const trim = jest.fn();
     let mib = 250;
     const memory = {
@@ -73,7 +74,7 @@ describe('EarlyCollector', () => {
       collect: () => 0,
       trim,
     };
-    const collector = new EarlyCollector(256 * MIB, memory);
+    const collector = new EarlyCollector(256 * MIB, memory, hard * MIB);
     collector.beforeAllocating(MIB);
     mib = resident;
     collector.beforeAllocating(MIB);

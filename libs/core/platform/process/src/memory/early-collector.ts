@@ -11,7 +11,7 @@ const TIGHT_SHARE = 7 / 8;
 const TIGHT_GROWTH_SHARE = 1 / 64;
 /** The resident size includes about this much of the program's files, which the kernel can reclaim. */
 const FILE_BYTES = 64 * 2 ** 20;
-/** This far above the limit, little is left even without the files, so each collection also trims. */
+/** This far above the hard limit, little is left even without the files, so each collection also trims. */
 const CRITICAL_BYTES = FILE_BYTES / 2;
 /** A forced collection is not incremental. With more small objects, it could delay heartbeats. */
 const OLD_SPACE_BYTES_MAX = 64 * 2 ** 20;
@@ -33,11 +33,17 @@ export interface ProcessMemory {
  */
 export class EarlyCollector {
   readonly #limitBytes: number;
+  readonly #hardLimitBytes: number;
   readonly #memory: ProcessMemory;
   /** The lowest resident size since the last collection. A process that does not grow needs none. */
   #lowestBytes = 0;
 
-  constructor(limitBytes: number, memory: ProcessMemory = processMemory()) {
+  constructor(
+    limitBytes: number,
+    memory: ProcessMemory = processMemory(),
+    hardLimitBytes = Infinity,
+  ) {
+    this.#hardLimitBytes = hardLimitBytes;
     this.#limitBytes = limitBytes;
     this.#memory = memory;
   }
@@ -56,8 +62,8 @@ export class EarlyCollector {
     if (spareBytes < 0 && hasGrown && memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
       // A process grows again after a trim, so trimming every time would cause continual collections.
       const hasFreedMuch = memory.collect() >= GROWTH_SHARE * this.#limitBytes;
-      const isCritical = isTight && residentBytes + bytes > this.#limitBytes + CRITICAL_BYTES;
-      if ((hasFreedMuch || isCritical) && residentBytes < TRIMMED_BYTES_MAX) memory.trim();
+      const isCritical = residentBytes + bytes > this.#hardLimitBytes + CRITICAL_BYTES;
+      if (isCritical || (hasFreedMuch && residentBytes < TRIMMED_BYTES_MAX)) memory.trim();
       this.#lowestBytes = memory.residentBytes();
     }
     return spareBytes;

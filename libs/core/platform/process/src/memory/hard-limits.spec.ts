@@ -47,6 +47,8 @@ test.each([
   [8_192, 2_240, '', 2_048],
   [16_384, 4_144, '', 4_096],
   [16_384, 176, '--max-old-space-size=999 --v8-pool-size=0 --max_old_space_size=128', 128],
+  [1_024, 896, '--max-semi-space-size=128', 512],
+  [512, 387, '--max-old-space-size-percentage=75', 384],
   [4_096, 3_264, '--max-old-space-size-percentage=75', 3_072],
 ])(
   'in %i MiB, a heap limit of %i MiB with %j leaves %i MiB for the old generation',

@@ -53,8 +53,17 @@ function oldGenerationBytes({
   heapSizeLimit,
   nodeOptions,
 }: LimitSources): number {
-  const flag = [...nodeOptions.matchAll(/--max[-_]old[-_]space[-_]size=([1-9]\d*)/g)].at(-1)?.[1];
-  if (flag !== undefined) return Math.min(heapSizeLimit, Number(flag) * MIB);
+  const flag = (name: string): number => {
+    const pattern = new RegExp(`--${name.replaceAll('-', '[-_]')}=([\\d.]+)`, 'g');
+    return Number([...nodeOptions.matchAll(pattern)].at(-1)?.[1] ?? 0);
+  };
+  const chosen =
+    (flag('max-old-space-size-percentage') / 100) * constrainedBytes ||
+    flag('max-old-space-size') * MIB;
+  if (chosen > 0) return Math.min(heapSizeLimit, chosen);
+  // The young generation has two semi-spaces, and as much again for large objects.
+  const youngBytes = 3 * flag('max-semi-space-size') * MIB;
+  if (youngBytes > 0 && youngBytes < heapSizeLimit) return heapSizeLimit - youngBytes;
   const usualMax = heapSizeLimit > 4 * GIB ? 4 * GIB : 2 * GIB;
   const usual = Math.min(usualMax, Math.max(OLD_BYTES_MIN, constrainedBytes / 2));
   return Math.min(

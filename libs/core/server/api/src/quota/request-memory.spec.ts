@@ -125,7 +125,7 @@ test('deletes that have not reached the engine count too', () => {
   const bench = filled(new Bench(), 72 * 20_000);
   const { store } = bench.replica.machine;
   Object.defineProperty(store, 'unwrittenDeletions', { value: 12_000 });
-  expect(bench.status(DELETE, keys(0, 9_000))).toMatch(/too little memory/);
+  expect(bench.status(DELETE, keys(0, 9_000))).toBe('8 etcdserver: too many requests');
   bench.ok(DELETE, keys(0, 7_000));
 });
 

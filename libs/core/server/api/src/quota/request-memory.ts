@@ -102,11 +102,16 @@ export class RequestMemory {
       return true;
     // A write without permission fails later. It must not reveal the number of keys.
     if (this.#access.checkKeys(call.scope.headers, write.type, write.request) !== null) return true;
+    if (keys <= keysMax) {
+      // It fits once the earlier deletes have been written.
+      call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
+      return false;
+    }
     const advised = Math.max(1, Math.floor((ADVISED_SHARE * keysMax) / SMALL_DELETE_KEYS));
     call.end(
       Status.INVALID_ARGUMENT,
       `${EtcdError.REQUEST_TOO_LARGE}: the member has too little memory to delete ${keys} keys at once; ` +
-        `delete about ${advised * SMALL_DELETE_KEYS} keys at a time, and run a physical compaction after each delete`,
+        `delete about ${advised * SMALL_DELETE_KEYS} keys at a time, and compact the history to free their memory`,
     );
     return false;
   }

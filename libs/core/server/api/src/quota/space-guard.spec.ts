@@ -9,6 +9,7 @@ import {
   ImportVersion,
   KeyValue,
   KvService,
+  Lease,
   MaintenanceService,
 } from '@conclave/wire';
 import { ApiCluster, startCall } from '../testing/api-cluster.js';
@@ -143,11 +144,13 @@ test('a full member accepts a new password, but no oversized hash', () => {
   expect(change({ hashedPassword: 'A'.repeat(84) })).toMatch(refusal('versions'));
 });
 
-test('a full member accepts an import step without versions, such as a compaction', () => {
+test('a full member accepts an import step that adds nothing, such as a compaction', () => {
   const bench = new MemoryBench();
   bench.fill(() => bench.status(PUT, { key: KEY }));
   const step = { id: 'a', step: ImportStep.FOLLOW };
   expect(bench.status(ImportService.step.path, step)).not.toContain(EtcdError.NO_SPACE);
+  const leases = [Lease.create({ ID: 1n, TTL: 60 })];
+  expect(bench.status(ImportService.step.path, { ...step, leases })).toMatch(refusal('versions'));
   const versions = [ImportVersion.create({ kv: KeyValue.create({ key: KEY }) })];
   expect(bench.status(ImportService.step.path, { ...step, versions })).toMatch(refusal('versions'));
 });

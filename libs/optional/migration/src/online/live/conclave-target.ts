@@ -258,7 +258,7 @@ function copyFailure(error: unknown, versions: readonly ImportVersion[]): unknow
   const revisions = first === last ? `revision ${first}` : `revisions ${first} to ${last}`;
   const hasBumpMarker = versions.some(({ kv }) => kv?.key.length === 0);
   let fix = '';
-  if (isTooLarge(error))
+  if (isTooLarge(error) && !error.message.includes('memory'))
     fix = '. Set --max-request-bytes on --to (members and gateways) as high as on --from';
   else if (hasBumpMarker && error.status === Status.FAILED_PRECONDITION) {
     fix = '. --from was restored with --bump-revision: upgrade all members of --to to this release';

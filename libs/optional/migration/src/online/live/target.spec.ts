@@ -1,5 +1,6 @@
-import { encodeUtf8 } from '@conclave/base';
+import { CLIENT_MEMORY_FULL, encodeUtf8 } from '@conclave/base';
 import { Event, EventType, KeyValue, WatchResponse } from '@conclave/wire';
+import { mayRetryTransfer } from '../remote-cluster.js';
 import { SourceCompactedError, revisionsOf } from './target.js';
 
 function change(type: EventType, key: string, modRevision: number): Event {
@@ -36,4 +37,9 @@ test('numbers the changes within each revision', async () => {
 test('fails if the source has compacted revisions that were not yet read', async () => {
   await expect(read({ canceled: true, compactRevision: 9 })).rejects.toThrow(SourceCompactedError);
   expect(await read({ canceled: true })).toEqual([]);
+});
+
+test('a source without memory for the watch is retried after a pause', async () => {
+  const refused = read({ canceled: true, cancelReason: CLIENT_MEMORY_FULL });
+  expect(await refused.catch(mayRetryTransfer)).toBe(true);
 });

@@ -2,6 +2,8 @@
  * The target of a live migration: a Conclave cluster, or any etcd-compatible server that has the
  * source's history.
  */
+import { CLIENT_MEMORY_FULL } from '@conclave/base';
+import { ClientError } from '@conclave/sdk';
 import {
   type Event,
   EventType,
@@ -79,6 +81,8 @@ export async function* revisionsOf(
           `--from was compacted at revision ${response.compactRevision} before --to caught up`,
         );
       }
+      if (response.cancelReason === CLIENT_MEMORY_FULL)
+        throw new ClientError('resource-exhausted', CLIENT_MEMORY_FULL);
       return;
     }
     yield byRevision(response.events);
