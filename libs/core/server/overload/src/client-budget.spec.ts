@@ -143,6 +143,20 @@ describe('ClientBudget', () => {
     expect(bench.evicted).toEqual(Array.from({ length: 8 }, () => 'watches'));
   });
 
+  it.each([
+    [20, 'watches'],
+    [1, 'connection'],
+  ])('if the connections of %i hosts take the most, it evicts: %s', (hosts, expected) => {
+    const bench = new Bench();
+    for (let i = 0; i < 100; i++) {
+      bench.open(`host${i % hosts}`, '', 'connection').grow(0.006 * HEAP_BYTES, 0);
+      bench.open(`host${i % 20}:${i}`, WATCH, 'watches').add(0.002 * HEAP_BYTES);
+    }
+    bench.stateShare = 0.3;
+    bench.budget.poll(0);
+    expect(new Set(bench.evicted)).toEqual(new Set([expected]));
+  });
+
   it('blames one large client rather than a proxy with many small ones', () => {
     const bench = new Bench();
     for (let i = 0; i < 200; i++) bench.open(`proxy:${i}`).add(0.0025 * HEAP_BYTES);

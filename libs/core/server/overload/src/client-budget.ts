@@ -21,6 +21,7 @@ import {
   type WatchMemory,
   memoryShare,
 } from '@conclave/base';
+import { RENEWAL_METHOD } from './exemptions.js';
 import { hostOf } from './flow.js';
 
 /** One client can use 32/33 of the budget, and the rest still holds thousands of watches. */
@@ -243,7 +244,13 @@ export class ClientBudget {
 
   #evict(): number {
     let evicted = 0;
-    for (const { charges } of this.#byGroup()) {
+    // Ending a renewal or a connection can lose a lease, so those go last unless they are the leak.
+    const dominant = DOMINANT_SHARE * this.#share(this.#used);
+    const isVital = (account: Account): boolean =>
+      (account.method === '' || account.method === RENEWAL_METHOD) &&
+      this.#share(account) < dominant;
+    const accounts = this.#byGroup().sort((a, b) => Number(isVital(a)) - Number(isVital(b)));
+    for (const { charges } of accounts) {
       for (const charge of [...charges].reverse()) {
         const fits = this.#share(this.#used) <= this.#available;
         if (fits || evicted === EVICTIONS_PER_POLL) return evicted;

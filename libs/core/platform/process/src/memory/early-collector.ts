@@ -15,7 +15,7 @@ const FILE_BYTES = 64 * 2 ** 20;
 const CRITICAL_BYTES = FILE_BYTES / 2;
 /** A forced collection is not incremental. With more small objects, it could delay heartbeats. */
 const OLD_SPACE_BYTES_MAX = 64 * 2 ** 20;
-/** In a larger process, a trim could delay heartbeats too. */
+/** In a larger process, a trim could delay heartbeats too, so it happens only to avoid being killed. */
 const TRIMMED_BYTES_MAX = 512 * 2 ** 20;
 
 export interface ProcessMemory {
