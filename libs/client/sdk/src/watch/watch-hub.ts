@@ -7,7 +7,7 @@
  * After a stream fails, its watches resume at the next endpoint, with backoff, after the last revision
  * that each has delivered.
  */
-import { CLIENT_MEMORY_FULL, Status, type StatusCode, timerMs } from '@conclave/base';
+import { Status, type StatusCode, timerMs } from '@conclave/base';
 import { EtcdError, type WatchResponse } from '@conclave/wire';
 import { backoffMs } from '../calls/backoff.js';
 import type { Caller } from '../calls/caller.js';
@@ -18,6 +18,8 @@ import type { Watcher } from './watcher.js';
 
 /** The format of etcd's `cancel_reason`. */
 const CANCEL_REASON = /^(?:rpc error: code = (\w+) desc = )?(.*)$/s;
+/** A part of `CLIENT_MEMORY_FULL`. The whole text would enlarge the browser bundle. */
+const NO_MEMORY = 'has no memory';
 const STATUS_BY_NAME: Readonly<Record<string, StatusCode>> = {
   PermissionDenied: Status.PERMISSION_DENIED,
   Unauthenticated: Status.UNAUTHENTICATED,
@@ -123,7 +125,7 @@ export class WatchHub implements WatchStreamEvents {
   rejected(stream: WatchStream, watcher: Watcher, response: WatchResponse): void {
     this.#streams.delete(watcher);
     const [, name = '', text = ''] = CANCEL_REASON.exec(response.cancelReason) ?? [];
-    const isFull = text === CLIENT_MEMORY_FULL;
+    const isFull = text.includes(NO_MEMORY);
     const status = isFull
       ? Status.RESOURCE_EXHAUSTED
       : (STATUS_BY_NAME[name] ?? Status.INVALID_ARGUMENT);

@@ -9,11 +9,11 @@ export interface WatchMemory {
 }
 
 /** For the server's own streams, which are bounded by the calls that they serve. */
-export const UNCOUNTED_WATCHES: WatchMemory = Object.freeze({
+export const UNCOUNTED_WATCHES: WatchMemory = {
   admits: () => true,
   add() {},
   addShared() {},
-});
+};
 
 /** The `cancel_reason` of a refused watch, and the text of a refused stream. */
 export const CLIENT_MEMORY_FULL =
