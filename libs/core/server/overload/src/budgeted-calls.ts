@@ -29,6 +29,8 @@ const WAITING_METHODS: readonly string[] = [LockService.lock.path, ElectionServi
 
 /** The measured heap for a gateway's waiter whose lock has no other waiters, so that it has its own watch. */
 const WAITER_BYTES = 10 * 1024;
+/** An observer has a watch stream of its own inside the member. */
+const OBSERVER_BYTES = 3 * 1024;
 /** The measured heap for the request and response objects of an HTTP call. */
 const HTTP_CALL_BYTES = 5 * 1024;
 /** A call on a gateway's link has its own queues, and its own copy of the method and the metadata. */
@@ -103,7 +105,8 @@ class BudgetedStream implements CallObserver, Evictable {
     this.#call = call;
     this.#awaitsRequest = hasOneRequest;
     this.#charge = budget.charge(ownerOf(call.headers), method, this);
-    this.#charge.grow(budget.streamBytes + headerBytes(call.headers), 0);
+    const observerBytes = method === ElectionService.observe.path ? OBSERVER_BYTES : 0;
+    this.#charge.grow(budget.streamBytes + observerBytes + headerBytes(call.headers), 0);
     this.headers = { watchMemory: this.#charge, ...call.headers };
   }
 
