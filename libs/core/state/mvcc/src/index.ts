@@ -108,3 +108,4 @@ export { KeyHistory } from './key-index/key-history.js';
 export type { ActiveRead } from './read/active-reads.js';
 export { readRevision } from './read/range-read.js';
 export { IndexReader } from './read/index-reader.js';
+export { PACKED_VERSIONS_MAX } from './key-index/leaf.js';

@@ -75,7 +75,7 @@ function neededMib(needed: Footprint, limit: keyof HardLimits): number {
 function usedMemory(): UsedMemory {
   const memory = processMemory();
   return {
-    used: () => ({ heapBytes: oldGenerationBytes(), totalBytes: anonymousBytes() }),
+    used: () => ({ heapBytes: oldGenerationBytes(), totalBytes: anonymousBytes(process.pid) }),
     collect() {
       memory.collect();
       memory.trim();
@@ -83,9 +83,9 @@ function usedMemory(): UsedMemory {
   };
 }
 
-/** The resident size without the program's files, which the kernel can reclaim. It is 0 except on Linux. */
-function anonymousBytes(): number {
-  return 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(readOrEmpty('/proc/self/status'))?.[1] ?? 0);
+/** The resident size without mapped files. It is 0 if the process has exited, and except on Linux. */
+export function anonymousBytes(pid: number | undefined): number {
+  return 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(readOrEmpty(`/proc/${pid}/status`))?.[1] ?? 0);
 }
 
 function oldGenerationBytes(): number {

@@ -13,7 +13,7 @@ import {
   memoryShare,
   residentBytes,
 } from '@conclave/base';
-import { type KeyRange, RangeSet, keyRangeOf } from '@conclave/mvcc';
+import { type KeyRange, PACKED_VERSIONS_MAX, RangeSet, keyRangeOf } from '@conclave/mvcc';
 import type { Machine } from '@conclave/statemachine';
 import {
   DecodeError,
@@ -40,8 +40,7 @@ const DEFAULT_MESSAGE_BYTES = ETCD_DEFAULTS.maxRequestBytes + 512 * 1024;
 
 /** In addition to the key itself: 18 bytes in the index, and 13 until the write reaches RocksDB. */
 const DELETED_KEY_BYTES = 31;
-/** A key with more versions is an object, whose list of versions may be copied to add the tombstone. */
-const PACKED_VERSIONS_MAX = 8;
+/** An unpacked key is an object, whose list of versions may be copied to add the tombstone. */
 const OBJECT_KEY_BYTES = 80;
 /** Measured. It covers the replaced buffers of the index, and the rows on their way to RocksDB. */
 const DELETE_OVERHEAD = 1.8;

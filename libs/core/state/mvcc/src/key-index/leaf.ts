@@ -33,7 +33,7 @@ const KEYS_MAX = 128;
 /** Longer keys are not packed, which bounds the time that resizing a leaf takes. */
 const PACKED_KEY_MAX = 1_024;
 /** Each lookup decodes all versions of a packed key. A tombstone may exceed this. */
-const PACKED_VERSIONS_MAX = 8;
+export const PACKED_VERSIONS_MAX = 8;
 const OFFSET_BYTES = 3;
 const LINK_BYTES = 2 * OFFSET_BYTES;
 /** A full buffer grows by this part of its contents. */

@@ -5,8 +5,8 @@
  * The guard needs /proc, so it does nothing on other systems than Linux.
  */
 import type { ChildProcess } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { freemem } from 'node:os';
+import { anonymousBytes } from '@conclave/process';
 
 const POLL_MS = 20;
 /** This much of the limit stays free, for the growth between two polls and for the kernel. */
@@ -46,7 +46,7 @@ export class MemoryGuard {
 
   #poll(): void {
     let childBytes = 0;
-    for (const { pid } of this.#children.keys()) childBytes += privateBytes(pid);
+    for (const { pid } of this.#children.keys()) childBytes += anonymousBytes(pid);
     if (childBytes === 0) return;
     const usedBytes = childBytes + process.memoryUsage.rss();
     const reserveBytes = Math.min(RESERVE_SHARE * this.#limitBytes, RESERVE_BYTES_MAX);
@@ -56,15 +56,5 @@ export class MemoryGuard {
       use.isExceeded ||= isExceeded;
       if (isExceeded) child.kill('SIGKILL');
     }
-  }
-}
-
-/** Omits mapped files, which a child shares with the member. Returns 0 if the process has exited. */
-function privateBytes(pid: number | undefined): number {
-  try {
-    const status = readFileSync(`/proc/${pid}/status`, 'latin1');
-    return 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(status)?.[1] ?? 0);
-  } catch {
-    return 0;
   }
 }
