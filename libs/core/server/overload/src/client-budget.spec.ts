@@ -157,6 +157,16 @@ describe('ClientBudget', () => {
     expect(new Set(bench.evicted)).toEqual(new Set([expected]));
   });
 
+  it('evicts leaked renewals first, even if they are spread over connections', () => {
+    const bench = new Bench();
+    bench.open('healthy:1').add(0.05 * HEAP_BYTES);
+    for (let i = 0; i < 10; i++)
+      bench.open(`leaking:${i}`, KEEP_ALIVE, 'renewal').grow(0.08 * HEAP_BYTES, 0);
+    bench.stateShare = 0.3;
+    bench.budget.poll(0);
+    expect(bench.evicted).toEqual(['renewal', 'renewal']);
+  });
+
   it('blames one large client rather than a proxy with many small ones', () => {
     const bench = new Bench();
     for (let i = 0; i < 200; i++) bench.open(`proxy:${i}`).add(0.0025 * HEAP_BYTES);

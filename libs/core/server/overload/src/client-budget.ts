@@ -244,13 +244,7 @@ export class ClientBudget {
 
   #evict(): number {
     let evicted = 0;
-    // Ending a renewal or a connection can lose a lease, so those go last unless they are the leak.
-    const dominant = DOMINANT_SHARE * this.#share(this.#used);
-    const isVital = (account: Account): boolean =>
-      (account.method === '' || account.method === RENEWAL_METHOD) &&
-      this.#share(account) < dominant;
-    const accounts = this.#byGroup().sort((a, b) => Number(isVital(a)) - Number(isVital(b)));
-    for (const { charges } of accounts) {
+    for (const { charges } of this.#byGroup(DOMINANT_SHARE * this.#share(this.#used))) {
       for (const charge of [...charges].reverse()) {
         const fits = this.#share(this.#used) <= this.#available;
         if (fits || evicted === EVICTIONS_PER_POLL) return evicted;
@@ -262,9 +256,14 @@ export class ClientBudget {
     return evicted;
   }
 
-  /** Returns all accounts, those of the largest group first, and the largest of a group first. */
-  #byGroup(): Account[] {
+  /**
+   * Returns all accounts, those of the largest group first, and the largest of a group first. Ending a
+   * renewal or a connection can lose a lease, so groups of those that are below `lastBelow` go last.
+   */
+  #byGroup(lastBelow = 0): Account[] {
     const groups = new Map<string, { share: number; accounts: Account[] }>();
+    const isLast = ({ share, accounts }: { share: number; accounts: Account[] }): number =>
+      Number(share < lastBelow && ['', RENEWAL_METHOD].includes((accounts[0] as Account).method));
     for (const account of this.#allAccounts()) {
       const name = `${hostOf(account.owner)} ${account.method}`;
       const group = groups.get(name) ?? { share: 0, accounts: [] };
@@ -273,7 +272,7 @@ export class ClientBudget {
       group.accounts.push(account);
     }
     return [...groups.values()]
-      .sort((a, b) => b.share - a.share)
+      .sort((a, b) => isLast(a) - isLast(b) || b.share - a.share)
       .flatMap(({ accounts }) => accounts.sort((a, b) => this.#share(b) - this.#share(a)));
   }
 
