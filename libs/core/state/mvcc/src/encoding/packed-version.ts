@@ -64,19 +64,20 @@ export function decodeVersionRow(
   }
 }
 
-/** Writes a version at `at` and returns the end offset. */
+/** Writes a version at `at`, without the first `omit` bytes of its key, and returns the end offset. */
 export function packVersion(
   out: Uint8Array,
   at: number,
   key: ByteString,
   version: StoredVersion,
+  omit = 0,
 ): number {
   const { lease, tombstone } = version;
   out[at++] = (tombstone ? HAS_TOMBSTONE : 0) | (lease !== 0n ? HAS_LEASE : 0);
   at = writeVarint(out, at, version.main);
   at = writeVarint(out, at, version.sub);
-  at = writeVarint(out, at, key.length);
-  for (let i = 0; i < key.length; i++) out[at++] = key.charCodeAt(i);
+  at = writeVarint(out, at, key.length - omit);
+  for (let i = omit; i < key.length; i++) out[at++] = key.charCodeAt(i);
   if (!tombstone) {
     at = writeVarint(out, at, version.create);
     at = writeVarint(out, at, version.version);
@@ -106,14 +107,14 @@ export function legacyIndexRow(key: ByteString, version: StoredVersion): Uint8Ar
 }
 
 /**
- * Compares `key` with that of the version at `at`. Their first `equal` bytes must be the same. The
+ * Compares `key` with that of the version at `at`, which omits the first `omitted` bytes of `key`. The
  * result is negative if `key` is smaller.
  */
 export function comparePackedKey(
   key: ByteString,
   bytes: Uint8Array,
   at: number,
-  equal: number,
+  omitted: number,
 ): number {
   while ((bytes[++at] as number) >= 128); // main
   while ((bytes[++at] as number) >= 128); // sub
@@ -122,9 +123,10 @@ export function comparePackedKey(
     byte = bytes[++at] as number;
     length |= (byte & 127) << shift;
   }
-  at++;
+  at += 1 - omitted;
+  length += omitted;
   const shared = length < key.length ? length : key.length;
-  for (let i = equal; i < shared; i++) {
+  for (let i = omitted; i < shared; i++) {
     const difference = key.charCodeAt(i) - (bytes[at + i] as number);
     if (difference !== 0) return difference;
   }
@@ -143,8 +145,14 @@ export class PackedVersion extends VarintReader implements StoredVersion {
   size = 0;
   /** The version is `bytes[start, at)`. */
   start = 0;
+  /** The stored part of the key. It follows the first `omitted` bytes of `prefix`. */
   keyStart = 0;
   keyEnd = 0;
+  prefix: ByteString = '';
+  omitted = 0;
+  #wholeKey: Uint8Array = EMPTY_BYTES;
+  /** `#wholeKey` begins with this many bytes of this string. */
+  #copied = { prefix: '' as ByteString, length: 0 };
 
   constructor() {
     super(EMPTY_BYTES);
@@ -152,7 +160,29 @@ export class PackedVersion extends VarintReader implements StoredVersion {
 
   /** Creates a string on each access. */
   get key(): ByteString {
-    return toByteString(this.bytes, this.keyStart, this.keyEnd);
+    if (this.omitted === 0) return toByteString(this.bytes, this.keyStart, this.keyEnd);
+    return toByteString(this.keyBytes(), 0, this.keyLength);
+  }
+
+  get keyLength(): number {
+    return this.omitted + this.keyEnd - this.keyStart;
+  }
+
+  /** Returns a buffer that begins with the whole key. The next call reuses it. */
+  keyBytes(): Uint8Array {
+    const { bytes, keyEnd, prefix, omitted } = this;
+    const copied = this.#copied;
+    if (this.keyLength > this.#wholeKey.length) {
+      this.#wholeKey = new Uint8Array(2 * this.keyLength);
+      copied.length = 0;
+    }
+    const out = this.#wholeKey;
+    for (let i = copied.prefix === prefix ? copied.length : 0; i < omitted; i++)
+      out[i] = prefix.charCodeAt(i);
+    copied.prefix = prefix;
+    copied.length = omitted;
+    for (let i = this.keyStart, at = omitted; i < keyEnd; i++) out[at++] = bytes[i] as number;
+    return out;
   }
 
   /** Returns a copy that stays valid when this object decodes another version. */
@@ -199,7 +229,7 @@ export class PackedVersion extends VarintReader implements StoredVersion {
 
   /**
    * Returns a negative number if this version's key is smaller, and 0 if the keys are equal. Their
-   * first `equal` bytes must be the same.
+   * first `equal` bytes must be the same, and neither may omit any.
    */
   compareKey(other: PackedVersion, equal = 0): number {
     const { bytes, keyEnd } = this;
@@ -213,10 +243,18 @@ export class PackedVersion extends VarintReader implements StoredVersion {
     return keyEnd - at - (otherEnd - otherAt);
   }
 
-  /** Copies the encoded version to `out` at `at`, and returns the end offset. */
-  copyTo(out: Uint8Array, at: number): number {
-    const { bytes, at: end } = this;
-    for (let i = this.start; i < end; i++) out[at++] = bytes[i] as number;
+  /** Copies the version to `out` at `at`, without the first `omit` bytes of its key. Returns the end offset. */
+  copyTo(out: Uint8Array, at: number, omit = 0): number {
+    const { bytes, at: end, omitted, keyStart } = this;
+    let i = this.start;
+    if (omit !== omitted) {
+      const lengthStart = keyStart - varintSize(this.keyEnd - keyStart);
+      while (i < lengthStart) out[at++] = bytes[i++] as number;
+      at = writeVarint(out, at, this.keyLength - omit);
+      for (let k = omit; k < omitted; k++) out[at++] = this.prefix.charCodeAt(k);
+      i = keyStart + Math.max(0, omit - omitted);
+    }
+    while (i < end) out[at++] = bytes[i++] as number;
     return at;
   }
 
@@ -270,21 +308,21 @@ export class VersionPacker {
     this.#count++;
   }
 
-  /** A faster `add` for a tombstone whose key is `key[start, end)`. */
-  addTombstone(key: Uint8Array, start: number, end: number, version: StoredVersion): void {
-    this.#reserve(PACKED_OVERHEAD_MAX + end - start);
+  /** A faster `add` for a tombstone whose key is `key[0, length)`. */
+  addTombstone(key: Uint8Array, length: number, version: StoredVersion): void {
+    this.#reserve(PACKED_OVERHEAD_MAX + length);
     const out = this.#bytes;
     out[this.#at] = HAS_TOMBSTONE;
     let at = writeVarint(out, this.#at + 1, version.main);
     at = writeVarint(out, at, version.sub);
-    at = writeVarint(out, at, end - start);
-    for (let i = start; i < end; i++) out[at++] = key[i] as number;
+    at = writeVarint(out, at, length);
+    for (let i = 0; i < length; i++) out[at++] = key[i] as number;
     this.#at = packRecordFields(out, at, version);
     this.#count++;
   }
 
   copy(version: PackedVersion): void {
-    this.#reserve(version.at - version.start);
+    this.#reserve(PACKED_OVERHEAD_MAX + version.keyLength);
     this.#at = version.copyTo(this.#bytes, this.#at);
     this.#count++;
   }

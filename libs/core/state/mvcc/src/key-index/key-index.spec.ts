@@ -1,5 +1,6 @@
 import { Random, residentBytes } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
+import { VersionPacker } from '../encoding/packed-version.js';
 import type { StoredVersion } from '../types.js';
 import { FIRST_VERSION, KeyIndex, type VersionPosition } from './key-index.js';
 
@@ -147,6 +148,33 @@ describe('KeyIndex', () => {
     }
   });
 
+  it(`matches a model while the prefixes of its leaves grow and shrink (SEED=${seed})`, () => {
+    const random = new Random(seed);
+    const pair = new Pair(0);
+    // The stored length of a key takes one byte or two, depending on how much of it a leaf omits.
+    const prefixes = ['a', 'a'.repeat(125), `${'a'.repeat(125)}b`, 'b'.repeat(1_000), '\xff\0'];
+    for (let round = 0; round < 6; round++) {
+      for (let i = 0; i < 2_000; i++)
+        pair.put(`${random.pick(prefixes)}${random.below(900) || ''}`);
+      const removed = random.pick(prefixes);
+      for (const key of pair.model.keys()) if (key.startsWith(removed)) pair.delete(key);
+      pair.put(removed);
+      pair.compact(pair.revision);
+      expectSameContents(pair, random);
+      const checkpoint = new VersionPacker();
+      const expected = new VersionPacker();
+      pair.index.scan(FIRST_VERSION, {
+        packed(version) {
+          checkpoint.copy(version);
+          expected.add(version.key, version);
+          return true;
+        },
+        resident: () => true,
+      });
+      expect(Buffer.from(checkpoint.take()).equals(expected.take())).toBe(true);
+    }
+  });
+
   it('examines only the two boundary leaves of a count, also for later pages of a list', () => {
     const pair = new Pair();
     for (let n = 0; n < 3_000; n++) pair.put(`k${10_000 + n}`);
@@ -177,9 +205,9 @@ describe('KeyIndex', () => {
   });
 
   it.each([
-    [1, 95],
-    [3, 60],
-    [8, 45],
+    [1, 50],
+    [3, 45],
+    [8, 40],
     [12, 90],
     [1_000, 22],
   ])('with %i versions of each key, a version takes under %i bytes', (versions, bytesMax) => {

@@ -121,7 +121,7 @@ export class KeyIndex {
    */
   append(version: PackedVersion): boolean {
     const leaf = this.#leaf;
-    if (version.tombstone || !isPackable(version.keyEnd - version.keyStart, 1)) return false;
+    if (version.tombstone || !isPackable(version.keyLength, 1)) return false;
     if (!leaf.endsBefore(version)) return false;
     this.#insertSlot(leaf.slots.length, leaf.copy(version), version);
     this.#leaf = leaf.next ?? leaf;

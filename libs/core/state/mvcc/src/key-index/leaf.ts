@@ -5,6 +5,8 @@
  * outside the JavaScript heap and costs the garbage collector nothing. The slot of any other key is a
  * `KeyHistory`. New versions are appended to `#bytes`, and unused ones are dropped when it is resized.
  *
+ * A packed key omits the prefix that all keys in the leaf's range share, which is most of a typical key.
+ *
  * The slot of a packed key with one version is the offset of that version. Each later version is a *link*:
  *
  *     offset of the first version (3 LE)  offset of the previous link, or 0 (3 LE)  version without its key
@@ -30,6 +32,11 @@ import { KeyHistory } from './key-history.js';
 import { TreeNode } from './tree-node.js';
 
 const KEYS_MAX = 128;
+/**
+ * What a leaf keeps if it splits after an ascending key. A load adds up to a third more keys in random order
+ * afterwards, which would split every full leaf in half.
+ */
+const ASCENDING_SHARE = 3 / 4;
 /** Longer keys are not packed, which bounds the time that resizing a leaf takes. */
 const PACKED_KEY_MAX = 1_024;
 /** Each lookup decodes all versions of a packed key. A tombstone may exceed this. */
@@ -105,12 +112,16 @@ export class Leaf extends TreeNode {
   /** Decodes the first version of a packed key. The result is valid until the next call on any leaf. */
   decode(slot: number): PackedVersion {
     decoded.read(this.#bytes, this.#offsetOf(slot));
+    decoded.prefix = this.low;
+    decoded.omitted = this.#prefixLength;
     return decoded;
   }
 
   /** Like `decode`, for the newest version. It has no key unless it is the first. */
   newest(slot: number): PackedVersion {
-    decoded.read(this.#bytes, slot >= 0 ? slot : ~slot + LINK_BYTES);
+    if (slot >= 0) return this.decode(slot);
+    decoded.read(this.#bytes, ~slot + LINK_BYTES);
+    decoded.omitted = 0;
     return decoded;
   }
 
@@ -172,12 +183,12 @@ export class Leaf extends TreeNode {
   /** Stores the first version of a key, and returns the value for its slot. */
   pack(key: ByteString, version: StoredVersion): number {
     const slot = this.#reserve(PACKED_OVERHEAD_MAX + key.length);
-    this.#end = packVersion(this.#bytes, slot, key, version);
+    this.#end = packVersion(this.#bytes, slot, key, version, this.#prefixLength);
     this.mayHavePackedHistory ||= version.tombstone;
     return slot;
   }
 
-  /** Like `pack`, for a version that is already encoded. */
+  /** Like `pack`, for an encoded version in the last leaf, which has no prefix. */
   copy(version: PackedVersion): number {
     const slot = this.#reserve(version.at - version.start);
     this.#end = version.copyTo(this.#bytes, slot);
@@ -204,7 +215,6 @@ export class Leaf extends TreeNode {
     const isAppended = i === this.slots.length;
     if (isAppended) this.slots.push(slot);
     else this.slots.splice(i, 0, slot);
-    // Ascending keys leave full leaves behind.
     if (this.slots.length > KEYS_MAX) this.#split(isAppended);
   }
 
@@ -213,7 +223,7 @@ export class Leaf extends TreeNode {
     this.slots.splice(i, 1);
     if (this.slots.length > 0 || this.previous === null) return;
     this.#count(-1);
-    this.previous.#link(this.next);
+    this.previous.#link(this.next, this.previous, 0);
     this.parent?.remove(this);
   }
 
@@ -260,40 +270,36 @@ export class Leaf extends TreeNode {
     return this.#end;
   }
 
-  #link(next: Leaf | null): void {
+  /** Makes this leaf's range end at `next`, and takes its packed keys from `source`. */
+  #link(next: Leaf | null, source: Leaf, spareBytes: number): void {
     this.next = next;
-    this.#prefixLength = 0;
-    if (next === null) return;
-    next.previous = this;
-    const { low } = this;
-    while (low.charCodeAt(this.#prefixLength) === next.low.charCodeAt(this.#prefixLength)) {
-      this.#prefixLength++;
+    let length = 0;
+    if (next !== null) {
+      next.previous = this;
+      while (this.low.charCodeAt(length) === next.low.charCodeAt(length)) length++;
     }
+    this.#rewrite(source, spareBytes, length);
   }
 
   #split(isAppended: boolean): void {
-    const at = isAppended ? KEYS_MAX : KEYS_MAX >> 1;
+    const at = KEYS_MAX * (isAppended ? ASCENDING_SHARE : 1 / 2);
     const upper = new Leaf(this.history(at).key, this.#memory);
     upper.slots = this.slots.splice(at);
     upper.mayHaveLeases = this.mayHaveLeases;
     upper.mayHavePackedHistory = this.mayHavePackedHistory;
     // After an appended key, the next leaf probably becomes as large as this one.
-    upper.#rewrite(this, isAppended ? this.#end - this.#unused : 0);
-    this.#unused += upper.#end;
-    const spareBytes = this.#bytes.length - this.#end + this.#unused;
-    if (spareBytes > (this.#bytes.length * GROWTH) / 2) this.#rewrite(this, 0);
-    upper.#link(this.next);
-    this.#link(upper);
+    upper.#link(this.next, this, isAppended ? ASCENDING_SHARE * (this.#end - this.#unused) : 0);
+    this.#link(upper, this, 0);
     this.addSibling(upper, upper.count(0, upper.slots.length, Number.MAX_SAFE_INTEGER));
   }
 
   /** Copies the packed keys from `source` to a new buffer. */
-  #rewrite(source: Leaf, spareBytes: number): void {
+  #rewrite(source: Leaf, spareBytes: number, prefixLength = this.#prefixLength): void {
     const { slots } = this;
     let end = 0;
     const copy = (slot: number, first: number): number => {
       if (slot >= 0) {
-        end = source.newest(slot).copyTo(scratch, first);
+        end = source.decode(slot).copyTo(scratch, first, prefixLength);
         return first;
       }
       const before = copy(source.#before(slot), first);
@@ -305,6 +311,7 @@ export class Leaf extends TreeNode {
       const slot = slots[i];
       if (typeof slot === 'number') slots[i] = copy(slot, end);
     }
+    this.#prefixLength = prefixLength;
     this.#replaceBytes(scratch, end, spareBytes);
   }
 

@@ -77,10 +77,10 @@ export class RevisionChanges implements LargeRevision {
 
   /** Returns the tombstone, which the next call reuses. The caller must add to `ranges`. */
   addDelete(key: ByteString | PackedVersion): StoredVersion {
-    if (typeof key !== 'string') return this.#addTombstone(key.bytes, key.keyStart, key.keyEnd);
+    if (typeof key !== 'string') return this.#addTombstone(key.keyBytes(), key.keyLength);
     if (key.length > this.#keyBytes.length) this.#keyBytes = new Uint8Array(2 * key.length);
     for (let i = 0; i < key.length; i++) this.#keyBytes[i] = key.charCodeAt(i);
-    return this.#addTombstone(this.#keyBytes, 0, key.length);
+    return this.#addTombstone(this.#keyBytes, key.length);
   }
 
   /** Call this after the last change, and before reading any. */
@@ -150,16 +150,15 @@ export class RevisionChanges implements LargeRevision {
     return unvisited === null ? events.sort((a, b) => a.sub - b.sub) : null;
   }
 
-  #addTombstone(bytes: Uint8Array, start: number, end: number): StoredVersion {
-    const length = end - start;
+  #addTombstone(bytes: Uint8Array, length: number): StoredVersion {
     const tombstone = this.#tombstone;
     tombstone.sub = this.size;
     tombstone.size = bytesFieldSize(length);
     this.#headerCrcs[length] ??= crc32c(
       encodeTombstone('\0'.repeat(length)).subarray(0, tombstone.size - length),
     );
-    tombstone.crc = crc32c(bytes, this.#headerCrcs[length], start, end) | 0;
-    this.#packer.addTombstone(bytes, start, end, tombstone);
+    tombstone.crc = crc32c(bytes, this.#headerCrcs[length], 0, length) | 0;
+    this.#packer.addTombstone(bytes, length, tombstone);
     this.#added(tombstone);
     return tombstone;
   }
