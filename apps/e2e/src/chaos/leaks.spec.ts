@@ -67,7 +67,7 @@ linuxOnly(describe)('stored data', () => {
     site = await LimitedCluster.start(topology, one.limit);
     const client = site.connect();
     const watched = encodeUtf8('watched');
-    for (const key of [watched, encodeUtf8('one-more-key')]) await client.put({ key });
+    await client.put({ key: watched });
     const service = await startBystander();
     const leak = new Leak((index) => one.create(client, index));
     const refusal = new RegExp(`the member's memory is \\d+% full, mostly with ${one.kind};`);

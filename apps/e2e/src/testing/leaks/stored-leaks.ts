@@ -51,12 +51,6 @@ async function compact(client: RawClient, site: LimitedCluster): Promise<void> {
   await site.cli('compaction', '--physical', '--command-timeout=5m', String(header?.revision));
 }
 
-/** A compaction does not free the keys that its own revision deleted. */
-async function compactDeletedKeys(client: RawClient, site: LimitedCluster): Promise<void> {
-  await site.cli('del', 'one-more-key');
-  await compact(client, site);
-}
-
 async function revokeLeases(client: RawClient): Promise<void> {
   const { leases } = await client.call(LeaseService.leaseLeases, {});
   // The bystander's lease has a random ID, and may expire meanwhile.
@@ -88,7 +82,6 @@ export const STORED_CASES = {
         await site.cli('del', '--prefix', PREFIX + digit);
         await compact(client, site);
       }
-      await compactDeletedKeys(client, site);
     },
   },
   leases: {
@@ -106,7 +99,7 @@ export const STORED_CASES = {
     },
     async free(client, site) {
       await revokeLeases(client);
-      await compactDeletedKeys(client, site);
+      await compact(client, site);
     },
   },
   'v2-keys': {

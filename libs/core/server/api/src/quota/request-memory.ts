@@ -93,12 +93,10 @@ export class RequestMemory {
     const ranges = deletedRanges(write);
     if (ranges.length === 0) return true;
     const freeBytes = this.#free.totalBytes / DELETE_OVERHEAD;
-    // The index already has more than `DELETED_KEY_BYTES` and the key for each key.
-    if (residentBytes(machine.footprint) <= freeBytes) return true;
-    const { keys, keyBytes } = this.#measure(ranges);
-    const keysMax = freeBytes / keyBytes;
-    if (keys <= SMALL_DELETE_KEYS || keys + machine.store.unwrittenDeletions <= keysMax)
-      return true;
+    const { keys, largest } = this.#count(ranges);
+    if (keys <= SMALL_DELETE_KEYS) return true;
+    const keysMax = freeBytes / this.#bytesPerKey(largest);
+    if (keys + machine.store.unwrittenDeletions <= keysMax) return true;
     // A write without permission fails later. It must not reveal the number of keys.
     if (this.#access.checkKeys(call.scope.headers, write.type, write.request) !== null) return true;
     if (keys <= keysMax) {
@@ -160,8 +158,8 @@ export class RequestMemory {
     };
   }
 
-  /** Returns the number of keys in the ranges, and the average cost of those at the start of the largest. */
-  #measure(ranges: readonly KeyRange[]): { keys: number; keyBytes: number } {
+  /** Returns the number of keys in the ranges, and the range with the most. */
+  #count(ranges: readonly KeyRange[]): { keys: number; largest: KeyRange } {
     const { index } = this.#machine.store;
     let keys = 0;
     let largest = { key: '', end: '' as string | null, count: 0 };
@@ -170,15 +168,21 @@ export class RequestMemory {
       keys += count;
       if (count > largest.count) largest = { key, end, count };
     }
+    return { keys, largest };
+  }
+
+  /** Returns the average cost of deleting the keys at the start of a range. */
+  #bytesPerKey(range: KeyRange): number {
+    const { index } = this.#machine.store;
     let sampled = 0;
     let bytes = 0;
-    index.walk(largest.key, largest.end, SAMPLED_KEYS, ({ key, length }) => {
+    index.walk(range.key, range.end, SAMPLED_KEYS, ({ key, length }) => {
       sampled++;
       bytes +=
         DELETED_KEY_BYTES + key.length + (length > PACKED_VERSIONS_MAX ? OBJECT_KEY_BYTES : 0);
       return true;
     });
-    return { keys, keyBytes: sampled === 0 ? DELETED_KEY_BYTES : bytes / sampled };
+    return bytes / sampled;
   }
 }
 

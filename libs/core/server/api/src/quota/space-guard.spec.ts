@@ -98,6 +98,21 @@ test.each(Object.entries(LEAKS))(
   },
 );
 
+test('a member that is full of deleted keys accepts the put that lets a compaction free them', () => {
+  const bench = new MemoryBench();
+  const put = (i: number): string =>
+    bench.status(PUT, { key: encodeUtf8(`${i}`.padEnd(200, 'k')) });
+  bench.fill(put);
+  expect(bench.alarms()).toBe(1);
+  bench.ok(DELETE, { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
+  bench.compact();
+  bench.disarm();
+  expect([bench.alarms(), put(0)]).toEqual([0, OK]);
+  expect(put(1)).toMatch(refusal('versions'));
+  bench.compact();
+  expect([bench.alarms(), put(1), put(2)]).toEqual([0, OK, OK]);
+});
+
 test('a pending compaction prevents the alarm', () => {
   const bench = new MemoryBench();
   const { store } = bench.replica.machine;

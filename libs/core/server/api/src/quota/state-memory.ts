@@ -17,6 +17,12 @@ const WARNING_MS = 60_000;
 /** The search for the owner begins before the warning, because it takes a while. */
 const SEARCH_RATIO = 0.5;
 
+/**
+ * A compaction does not free the keys that its own revision deleted, and another needs a new revision. If
+ * only such keys remain, no delete can create one, so the member has this much room for a put.
+ */
+const COMPACTED_ROOM = 1.06;
+
 const ADVICE: Readonly<Record<StateKind, string>> = {
   versions: 'compact the history',
   keys: 'delete keys and compact the history',
@@ -43,7 +49,11 @@ export class StateMemory {
 
   /** Growth is refused at 1. */
   get ratio(): number {
-    return memoryShare(this.#capacity, this.#machine.footprint) / STATE_SHARE_MAX;
+    const { store, footprint } = this.#machine;
+    const needsRevision =
+      store.compactRevision === store.revision && store.index.size > store.keyCount;
+    const shareMax = needsRevision ? COMPACTED_ROOM * STATE_SHARE_MAX : STATE_SHARE_MAX;
+    return memoryShare(this.#capacity, footprint) / shareMax;
   }
 
   get isLow(): boolean {
