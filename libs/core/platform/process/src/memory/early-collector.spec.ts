@@ -81,6 +81,21 @@ describe('EarlyCollector', () => {
     expect(trim).toHaveBeenCalledTimes(trims);
   });
 
+  it.each([
+    [280, 0],
+    [290, 1],
+  ])('at %i MiB of 256, a large heap is collected %i times', (resident, collections) => {
+    const collect = jest.fn(() => 0);
+    const memory = {
+      residentBytes: () => resident * MIB,
+      oldSpaceBytes: () => 100 * MIB,
+      collect,
+      trim() {},
+    };
+    new EarlyCollector(256 * MIB, memory, 256 * MIB).beforeAllocating(MIB);
+    expect(collect).toHaveBeenCalledTimes(collections);
+  });
+
   it('has freed dead buffers when a collection returns', () => {
     const memory = processMemory();
     const buffers = Array.from({ length: 4 }, () => new ArrayBuffer(16 * MIB));

@@ -13,7 +13,7 @@ const TIGHT_GROWTH_SHARE = 1 / 64;
 const FILE_BYTES = 64 * 2 ** 20;
 /** This far above the hard limit, little is left even without the files, so each collection also trims. */
 const CRITICAL_BYTES = FILE_BYTES / 2;
-/** A forced collection is not incremental. With more small objects, it could delay heartbeats. */
+/** A forced collection is not incremental. With more small objects, it happens only to avoid being killed. */
 const OLD_SPACE_BYTES_MAX = 64 * 2 ** 20;
 /** In a larger process, a trim could delay heartbeats too, so it happens only to avoid being killed. */
 const TRIMMED_BYTES_MAX = 512 * 2 ** 20;
@@ -59,10 +59,11 @@ export class EarlyCollector {
       this.#lowestBytes < this.#limitBytes + FILE_BYTES;
     const growthShare = isTight ? TIGHT_GROWTH_SHARE : GROWTH_SHARE;
     const hasGrown = residentBytes + bytes - this.#lowestBytes >= growthShare * this.#limitBytes;
-    if (spareBytes < 0 && hasGrown && memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
+    if (spareBytes >= 0 || !hasGrown) return spareBytes;
+    const isCritical = residentBytes + bytes > this.#hardLimitBytes + CRITICAL_BYTES;
+    if (isCritical || memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
       // A process grows again after a trim, so trimming every time would cause continual collections.
       const hasFreedMuch = memory.collect() >= GROWTH_SHARE * this.#limitBytes;
-      const isCritical = residentBytes + bytes > this.#hardLimitBytes + CRITICAL_BYTES;
       if (isCritical || (hasFreedMuch && residentBytes < TRIMMED_BYTES_MAX)) memory.trim();
       this.#lowestBytes = memory.residentBytes();
     }

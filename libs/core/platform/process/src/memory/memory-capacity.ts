@@ -11,10 +11,12 @@ import {
 const MIB = 2 ** 20;
 /** The anonymous memory of an idle member. */
 const IDLE_MEMBER_BYTES = 48 * MIB;
-/** For requests in progress, a compaction's hash and the allocator's free space. */
-const WORKING_SHARE = 0.04;
-/** With less free heap, V8 spends most of its time on collections, and then ends the process. */
-const HEAP_SHARE = 0.88;
+/** For requests in progress, a backup and the allocator's free space. Measured with 32 writes of 100 kB. */
+const WORKING_BYTES = 36 * MIB;
+/** The part of a large limit, and of a small one, that replaces `WORKING_BYTES`. */
+const WORKING_SHARE = { min: 0.04, max: 1 / 7 };
+/** Above this share, V8 ends a process that spends most of its time on collections. */
+const HEAP_SHARE = 0.8;
 /** The program, the objects of the caches and the requests in progress. */
 const OTHER_HEAP_BYTES = 25 * MIB;
 /** Even a server whose limit is too low for its caches accepts a little. */
@@ -29,7 +31,9 @@ export function memberCapacity(limits: HardLimits, configured?: MemoryLimit): Me
   const other = configured === undefined ? own : memberBudget(configured);
   const budget = steadyBytes(other) < steadyBytes(own) ? other : own;
   const cacheBytes = steadyBytes(budget);
-  const freeBytes = (1 - WORKING_SHARE) * totalBytes - IDLE_MEMBER_BYTES - cacheBytes;
+  const { min, max } = WORKING_SHARE;
+  const workingBytes = Math.max(min * totalBytes, Math.min(WORKING_BYTES, max * totalBytes));
+  const freeBytes = totalBytes - workingBytes - IDLE_MEMBER_BYTES - cacheBytes;
   return {
     heapBytes: heapCapacity(limits),
     totalBytes: Math.max(CAPACITY_BYTES_MIN, freeBytes),

@@ -2,7 +2,7 @@
  * A decoded NORMAL entry. If a committed entry cannot be decoded, the process stops before the
  * entry changes anything. Skipping it would make this member diverge permanently.
  */
-import { AssertionError, announceAllocation } from '@conclave/base';
+import { AssertionError, announcePart } from '@conclave/base';
 import {
   DecodeError,
   type Entry,
@@ -20,7 +20,7 @@ export interface DecodedEntry {
 }
 
 export function decodeEntryRequest(entry: Entry): DecodedEntry {
-  announceAllocation(entry.data.length);
+  announcePart(entry.data.length);
   return requireDecodable(entry, () => {
     const { header, field, body } = decodeInternalRaftRequest(entry.data);
     const operation = operationOf(field);
