@@ -72,7 +72,10 @@ function NewToken({ onError }: ErrorProps): VNode {
   const create = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
-      const response = await fetch(api, { method: 'POST', body: JSON.stringify({ size }) });
+      const response = await fetch(api, {
+        method: 'POST',
+        body: JSON.stringify({ size, fixed: true }),
+      });
       const body = (await response.json()) as { token: string; error?: { message: string } };
       if (response.ok) location.assign(`${base}ui/${body.token}`);
       else
@@ -88,7 +91,8 @@ function NewToken({ onError }: ErrorProps): VNode {
       <form id="create" class="stack" onSubmit={(event) => void create(event)}>
         <p>
           Create a discovery token for a cluster of the given size. The cluster starts once that
-          many members have registered.
+          many members have registered. Further members join only as replacements, or with{' '}
+          <code>--grow-to</code>.
         </p>
         <div class="row">
           <label class="check">

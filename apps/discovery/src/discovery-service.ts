@@ -134,10 +134,11 @@ export class DiscoveryService {
    * shares the backend. Retries while the backend is unavailable.
    */
   async #createTokens(): Promise<void> {
-    for (const [token, size] of this.#config.initialTokens) {
+    const { initialTokens, fixedSize: isFixed } = this.#config;
+    for (const [token, size] of initialTokens) {
       try {
-        const changed = await this.#store.createToken(token, size, true);
-        const fields = { token: abbreviateToken(token), size };
+        const changed = await this.#store.createToken(token, size, { isInitial: true, isFixed });
+        const fields = { token: abbreviateToken(token), size, fixed: isFixed };
         if (changed.ok) this.#telemetry.log('info', 'created initial token', fields);
         else if (changed.code !== 'token-exists') {
           throw new Error(`--initial-tokens: cannot create ${fields.token}: ${changed.code}`);

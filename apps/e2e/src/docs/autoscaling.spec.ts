@@ -67,9 +67,12 @@ async function untilReady({ host, metricsUrl }: Machine): Promise<void> {
   });
 }
 
-async function replaceOldest(): Promise<void> {
+async function replaceOldest(launchesFirst = false): Promise<void> {
+  const early = launchesFirst ? await launch() : null;
+  if (early)
+    await until('the machine waits', () => early.host.log.includes('has a fixed size'), READY_MS);
   await group.shift()?.host.crash();
-  const machine = await launch();
+  const machine = early ?? (await launch());
   group.push(machine);
   await untilReady(machine);
 }
@@ -92,7 +95,7 @@ test(
   'machines are replaced without disturbing a service',
   async () => {
     await withBystanders(site, async () => {
-      for (let count = 0; count < REPLACEMENTS; count++) await replaceOldest();
+      for (let count = 0; count < REPLACEMENTS; count++) await replaceOldest(count % 2 === 1);
     });
     expect(JSON.parse(await admin('member list -w json')).members).toHaveLength(3);
   },

@@ -159,6 +159,7 @@ export const CODES = [
   'token-conflict',
   'discovery-failing',
   'discovery-unpublished',
+  'token-outgrown',
   'many-leases',
   'many-watches',
   'slow-watches',

@@ -67,6 +67,7 @@ export class V2TokenClient implements TokenClient {
     const text = sized.event.node.value;
     const size = /^\d{1,9}$/.test(text) ? Number(text) : 0;
     if (size === 0) throw new DiscoveryError('bad-size');
+    const isFixed = (await this.#getOptional('/_config/fixed'))?.value === 'true';
     const publication = await this.readPublication();
     const listed = await this.#get('', true);
     if ('errorCode' in listed.event) throw new DiscoveryError('size-not-found');
@@ -75,7 +76,7 @@ export class V2TokenClient implements TokenClient {
     const members: Registration[] = nodes
       .map(({ key, value }) => ({ id: key.slice(key.lastIndexOf('/') + 1), value }))
       .filter(({ id }) => id !== '_config');
-    return { size, members, publication, index: listed.etcdIndex };
+    return { size, isFixed, members, publication, index: listed.etcdIndex };
   }
 
   async register(id: string, value: string): Promise<'registered' | 'exists'> {
@@ -113,10 +114,14 @@ export class V2TokenClient implements TokenClient {
     this.#cancelWait?.();
   }
 
+  readPublication(): Promise<Publication | null> {
+    return this.#getOptional('/_config/cluster');
+  }
+
   /** A service that supports only etcd's keys responds with a plain 404, which also means none. */
-  async readPublication(): Promise<Publication | null> {
+  async #getOptional(below: string): Promise<Node | null> {
     try {
-      const { event } = await this.#get('/_config/cluster', false);
+      const { event } = await this.#get(below, false);
       return 'errorCode' in event ? null : event.node;
     } catch (error) {
       if (error instanceof DiscoveryError) return null;

@@ -30,3 +30,10 @@ test('publishing fails if no service is reachable, or if any has another problem
   expect(combinedStatus([down, down])).toBe(down);
   expect(combinedStatus([published, conflict])).toBe(conflict);
 });
+
+test('the size is fixed if any service fixes it', async () => {
+  expect(await resolve(PUBLISHED, { ...FULL, votersMax: 3 })).toEqual({
+    ...PUBLISHED,
+    votersMax: 3,
+  });
+});

@@ -17,7 +17,10 @@ export function combineSources(sources: readonly MemberSource[]): MemberSource {
         found.find(({ publishedId }) => publishedId !== undefined) ??
         found.find(({ isComplete }) => isComplete) ??
         found[0];
-      if (best !== undefined) return best;
+      // The size is fixed even if only one service has that setting.
+      const limits = found.flatMap(({ votersMax }) => votersMax ?? []);
+      if (best !== undefined)
+        return limits.length === 0 ? best : { ...best, votersMax: Math.min(...limits) };
       throw (results[0] as PromiseRejectedResult).reason;
     },
     close() {

@@ -2,6 +2,7 @@
  * A `RegistryStore` in an etcd v3 cluster, which several discovery services can share.
  *
  *     <prefix>/<token>/_config/size      "3"
+ *     <prefix>/<token>/_config/fixed     "true", if the size is fixed
  *     <prefix>/<token>/_config/conclave  {"createdMs":…,"expiresMs":…}
  *     <prefix>/<token>/_config/removed   written when a member is removed
  *     <prefix>/<token>/_config/cluster   the membership that the leader published
@@ -39,6 +40,7 @@ import {
   type RegistryStore,
   StoreError,
   type StoreLimits,
+  type TokenOptions,
   type TokenRecord,
   type TokenView,
   putRejection,
@@ -103,7 +105,11 @@ export class ClusterStore implements RegistryStore {
     return this.#load(token);
   }
 
-  async createToken(token: string, size: number, isInitial = false): Promise<RegistryChange> {
+  async createToken(
+    token: string,
+    size: number,
+    { isInitial, isFixed }: TokenOptions = {},
+  ): Promise<RegistryChange> {
     const { count, revision } = await withErrorMapping(() => {
       const { kv } = this.#ports.client;
       return kv.list(prefix(`${this.#prefix}_tokens/`), { limit: 1, keysOnly: true });
@@ -120,6 +126,7 @@ export class ClusterStore implements RegistryStore {
       [when(sizeKey).isMissing()],
       [
         put(sizeKey, String(size), { lease }),
+        ...(isFixed ? [put(this.#key(token, '_config/fixed'), 'true', { lease })] : []),
         put(this.#key(token, '_config/conclave'), JSON.stringify(times), { lease }),
         put(`${this.#prefix}_tokens/${token}`, '', { lease }),
       ],
@@ -219,6 +226,7 @@ export class ClusterStore implements RegistryStore {
     const index = found.revision;
     let size = 0;
     let sizeIndex = 0;
+    let isFixed = false;
     let lease = 0n;
     let removedIndex = 0;
     let times: Times = { createdMs: null, expiresMs: null };
@@ -231,6 +239,7 @@ export class ClusterStore implements RegistryStore {
         sizeIndex = row.revision;
         lease = row.lease;
       } else if (name === '_config/conclave') times = parseTimes(row.text());
+      else if (name === '_config/fixed') isFixed = row.text() === 'true';
       else if (name === '_config/removed') removedIndex = row.revision;
       else if (name === '_config/cluster') publication = publicationOf(row);
       else if (name.startsWith('members/')) {
@@ -244,7 +253,7 @@ export class ClusterStore implements RegistryStore {
     times = renewedTimes(times, publication);
     return {
       index,
-      record: { token, size, sizeIndex, ...times, removedIndex, members, publication },
+      record: { token, size, sizeIndex, isFixed, ...times, removedIndex, members, publication },
       lease,
     };
   }

@@ -7,6 +7,7 @@
  *
  * A token row may also have a `publication`, with the fields of a member row. Publishing extends
  * `ttlMs`. A release that predates publications ignores the field and honors the later expiry.
+ * Likewise, releases up to 0.6.0 ignore `"isFixed":true`, and drop it when they write the row.
  */
 import { ConclaveError, decodeUtf8, encodeUtf8 } from '@conclave/base';
 
@@ -24,6 +25,7 @@ export interface TokenRow {
   readonly createdMs: number;
   readonly ttlMs: number;
   readonly removedIndex: number;
+  readonly isFixed?: true | undefined;
   readonly publication?: MemberRow | undefined;
 }
 
@@ -97,6 +99,7 @@ export function decodeToken(key: string, bytes: Uint8Array): TokenRow {
     createdMs: numberOf(key, row, 'createdMs'),
     ttlMs: numberOf(key, row, 'ttlMs'),
     removedIndex: numberOf(key, row, 'removedIndex'),
+    isFixed: row['isFixed'] === true || undefined,
     publication: publication === undefined ? undefined : valueRow(key, objectOf(key, publication)),
   };
 }

@@ -37,6 +37,7 @@ import {
   type RegistryStore,
   StoreError,
   type StoreLimits,
+  type TokenOptions,
   type TokenView,
   putRejection,
 } from './registry-store.js';
@@ -125,17 +126,29 @@ export class LocalStore implements RegistryStore {
     const members = [...found.members.values()].sort((a, b) => a.createdIndex - b.createdIndex);
     const expiresMs = ttlMs === 0 ? null : createdMs + ttlMs;
     const record = { token, size, sizeIndex, createdMs, expiresMs, removedIndex, members };
-    return Promise.resolve({ index: this.#index, record: { ...record, publication } });
+    const isFixed = found.row.isFixed === true;
+    return Promise.resolve({ index: this.#index, record: { ...record, isFixed, publication } });
   }
 
-  createToken(token: string, size: number, isInitial = false): Promise<RegistryChange> {
+  createToken(
+    token: string,
+    size: number,
+    { isInitial, isFixed }: TokenOptions = {},
+  ): Promise<RegistryChange> {
     return this.#change(token, () => {
       if (this.#find(token) !== null) return 'token-exists';
       if (!isInitial && this.#tokens.size >= this.#limits.tokensMax) return 'too-many-tokens';
       const index = this.#index + 1;
       const createdMs = Math.floor(this.#ports.clock.wallMs());
       const ttlMs = this.#limits.tokenTtlMs;
-      const row = { size, sizeIndex: index, createdMs, ttlMs, removedIndex: 0 };
+      const row = {
+        size,
+        sizeIndex: index,
+        createdMs,
+        ttlMs,
+        removedIndex: 0,
+        isFixed: isFixed || undefined,
+      };
       const ops: EngineOp[] = [{ type: 'put', key: tokenKey(token), value: encodeRow(row) }];
       // Delete the members of an expired token with the same name.
       const { lo, hi } = memberRange(token);

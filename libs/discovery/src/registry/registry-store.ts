@@ -23,6 +23,8 @@ export interface TokenRecord {
   /** The initial number of members. */
   readonly size: number;
   readonly sizeIndex: number;
+  /** Whether a new member must not grow the cluster beyond `size`. It never changes. */
+  readonly isFixed: boolean;
   /** Null if unknown, as for a token that an operator wrote directly to the backend. */
   readonly createdMs: number | null;
   /** Null if the token never expires. */
@@ -32,6 +34,12 @@ export interface TokenRecord {
   /** Sorted by `createdIndex`. */
   readonly members: readonly MemberRecord[];
   readonly publication: Publication | null;
+}
+
+export interface TokenOptions {
+  readonly isFixed?: boolean;
+  /** A token of `--initial-tokens` is created even if the store has reached its limit. */
+  readonly isInitial?: boolean;
 }
 
 /** A consistent read of a token at `index`. */
@@ -83,8 +91,7 @@ export const DEFAULT_STORE_LIMITS: StoreLimits = Object.freeze({
  * unknown.
  */
 export interface RegistryStore {
-  /** A token of `--initial-tokens` is created even if the store has reached its limit. */
-  createToken(token: string, size: number, isInitial?: boolean): Promise<RegistryChange>;
+  createToken(token: string, size: number, options?: TokenOptions): Promise<RegistryChange>;
   read(token: string): Promise<TokenView>;
   putMember(token: string, id: string, value: string, mode: PutMode): Promise<RegistryChange>;
   removeMember(token: string, id: string): Promise<RegistryChange>;

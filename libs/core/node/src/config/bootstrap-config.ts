@@ -190,6 +190,8 @@ export interface AutoJoinConfig {
   readonly rejoinsAfterRemoval: boolean;
   /** 0 if a member is replaced only by one of the same name. */
   readonly replaceDeadMs: number;
+  /** Overrides a smaller size of the discovery token. */
+  readonly growTo: number;
 }
 
 /** Returns null without `--auto-join`. */
@@ -213,6 +215,7 @@ export function readAutoJoin(read: NodeFlags, errors: string[]): AutoJoinConfig 
     token: usesDiscovery ? '' : read.text('initial-cluster-token'),
     rejoinsAfterRemoval,
     replaceDeadMs,
+    growTo: read.number('grow-to'),
   };
 }
 

@@ -386,3 +386,74 @@ describe('a standby', () => {
     ]);
   });
 });
+
+describe('a discovery token with a fixed size', () => {
+  const FIXED = { configured: { votersMax: 3 } };
+
+  test('a member that replaces no other waits, and joins with a higher limit', () => {
+    const host = cluster.start(4, FIXED);
+    cluster.advance(10_000);
+    expect(cluster.names).toEqual(THREE);
+    expect(host.reason).toContain('--grow-to 4');
+    cluster.crash(4);
+    cluster.start(4, { configured: { votersMax: 4 } });
+    cluster.untilVoting(4);
+  });
+
+  test('only one of two members takes the last place', () => {
+    for (const number of [4, 5]) cluster.start(number, { configured: { votersMax: 4 } });
+    cluster.advance(20_000);
+    expect(cluster.names).toEqual([...THREE, expect.stringMatching(/^m[45]$/)]);
+  });
+
+  test('a standby joins, and takes no place', () => {
+    cluster.start(4, { ...FIXED, standby: true, settings: { standby: true } });
+    cluster.until(() => cluster.names.includes('m4*'));
+    cluster.start(5, { configured: { votersMax: 4 } });
+    cluster.untilVoting(5);
+  });
+
+  test('a waiting member does not take the place of a slow replacement', () => {
+    const number = follower();
+    cluster.start(4, FIXED);
+    cluster.route = (from, _to, { type }) => (from.number === number && type === 'add' ? 5_000 : 1);
+    cluster.wipe(number);
+    cluster.start(number, FIXED);
+    cluster.untilVoting(number);
+    cluster.advance(10_000);
+    expect(cluster.names).toEqual(THREE);
+  });
+
+  test('the place of a replacement that never returns becomes free', () => {
+    const number = follower();
+    cluster.route = (from, _to, { type }) => (from.number === number && type === 'add' ? 5_000 : 1);
+    cluster.wipe(number);
+    cluster.start(number, FIXED);
+    cluster.until(() => cluster.names.length === 2);
+    cluster.crash(number);
+    const host = cluster.start(4, FIXED);
+    cluster.until(() => host.votes, 60_000);
+  });
+
+  test('with --replace-dead-after, a member that starts early waits for a dead one', () => {
+    cluster = JoinCluster.running(3, 20_000);
+    const number = follower();
+    const host = cluster.start(4, FIXED);
+    cluster.crash(number);
+    cluster.advance(10_000);
+    cluster.start(number);
+    cluster.advance(30_000);
+    expect(cluster.names).toEqual(THREE);
+    cluster.crash(number);
+    cluster.until(() => host.votes, 60_000);
+    expect(cluster.names).toEqual([...THREE.filter((name) => name !== `m${number}`), 'm4']);
+  });
+
+  test.each([5, 6])('host %d replaces a member of a cluster that is above the size', (number) => {
+    cluster = JoinCluster.running(5, 6_000);
+    cluster.wipe(5);
+    const host = cluster.start(number, FIXED);
+    cluster.until(() => host.votes, 60_000);
+    expect(cluster.names).toEqual([...THREE, 'm4', `m${number}`]);
+  });
+});

@@ -39,6 +39,9 @@ import {
 const DEAD_ELECTIONS = 5;
 const STEP_TIMEOUT_MS = CHANGE_TIMEOUT_MS / 2;
 
+/** How long a removed member's place is reserved for its replacement. Enough to repeat a lost request. */
+const RESERVATION_MS = 3 * CHANGE_TIMEOUT_MS;
+
 const REMOVING = wait('it is removing a member');
 const OTHER_TIMELINE = wait(
   "this member's data has committed entries that the cluster lacks, so it is not replaced " +
@@ -62,6 +65,8 @@ export class Admission {
   #isBusy = false;
   /** The last learner for which a dead voter of another name was removed. */
   #replacementId = 0n;
+  /** By name, when a member was removed for an applicant that has not been added yet. */
+  readonly #reservations = new Map<string, number>();
 
   constructor(ports: AdmissionPorts) {
     this.#ports = ports;
@@ -73,6 +78,9 @@ export class Admission {
     const aliveMs = (id: bigint): number =>
       replica.isConnected(id) ? nowMs : (this.#aliveMs.get(id) ?? nowMs);
     this.#aliveMs = new Map(replica.machine.members.map(({ id }) => [id, aliveMs(id)]));
+    for (const [name, sinceMs] of this.#reservations) {
+      if (nowMs - sinceMs >= RESERVATION_MS) this.#reservations.delete(name);
+    }
   }
 
   handle(request: AddRequest | PromoteRequest, respond: Respond): void {
@@ -121,15 +129,47 @@ export class Admission {
     // An applicant at the same URL shows that the operator has already moved the forked data aside.
     const isElsewhere = predecessor !== null && !sharesUrl(predecessor.peerURLs, peerURLs);
     if (isElsewhere && this.#isForked(predecessor)) return respond(wait(hasForked(predecessor)));
+    const isFull = this.#isFull(request);
+    const expired = this.#replaceable().filter((member) => this.#isExpired(member));
     // A new member that died before its promotion would otherwise block all later ones.
     const replaced =
-      predecessor ?? this.#replaceable().find((m) => m.isLearner && this.#isExpired(m));
+      predecessor ?? expired.find((m) => m.isLearner) ?? (isFull ? expired[0] : undefined);
+    if (isFull && replaced === undefined) return respond(wait(this.#explainFull(request)));
     const obstacle = this.#checkDead(predecessor) ?? this.#checkLearnerLimit(replaced);
     if (obstacle !== null) respond(wait(obstacle));
     else if (replaced === undefined) this.#add({ ...request, memberId, peerURLs }, respond);
     // Continues at once, so that the role is not lost if the applicant crashes.
     else if (staysLearner) this.#remove(replaced, respond, () => this.#admit(request, respond));
-    else this.#remove(replaced, respond);
+    else {
+      this.#remove(replaced, respond, () => {
+        this.#reservations.set(name, this.#ports.replica.nowMs);
+        if (predecessor === null && !replaced.isLearner) this.#replacementId = memberId;
+        respond(REMOVING);
+      });
+    }
+  }
+
+  /** Whether adding the applicant without a removal would exceed the fixed size of its discovery token. */
+  #isFull({ name, votersMax, staysLearner }: AddRequest): boolean {
+    if (votersMax === undefined || staysLearner || this.#reservations.has(name)) return false;
+    return this.#futureVoters() >= votersMax;
+  }
+
+  /** Includes the learners that will request their promotion, and the reserved places. */
+  #futureVoters(): number {
+    const { members } = this.#ports.replica.machine;
+    return members.filter((member) => !isPermanentLearner(member)).length + this.#reservations.size;
+  }
+
+  #explainFull({ votersMax }: AddRequest): string {
+    const replacing = this.#ports.replaceDeadMs
+      ? 'It replaces a member once that has been unreachable for --replace-dead-after'
+      : 'To replace a dead member, use its --name, or remove it with `conclavectl member remove`';
+    return (
+      `the discovery token has a fixed size, and the cluster already has its ${votersMax} members. If this member ` +
+      'is meant for another cluster, give it a new token. To add it to this one, restart it with ' +
+      `--grow-to ${this.#futureVoters() + 1}. ${replacing}`
+    );
   }
 
   /**
@@ -217,6 +257,7 @@ export class Admission {
     const check = (): ApiErrorCode | null =>
       this.#replaceable().length > 0 ? null : mayAdd(this.#ports, true);
     this.#change(change, check, respond, () => {
+      this.#reservations.delete(name);
       respond({ type: 'added', memberId, promotes: !staysLearner });
     });
   }

@@ -61,6 +61,13 @@ export const CLUSTERING = defineFlags([
       '15 minutes for which a host with a duplicate --name waits.',
   ],
   [
+    'grow-to',
+    'uint',
+    0,
+    'With --auto-join, the number of voting members that the cluster should have, if that is more than the ' +
+      'size of its discovery token. If that size is fixed, a new member needs this flag to exceed it.',
+  ],
+  [
     'advertise-client-urls',
     'urls',
     DEFAULTS.advertiseClientURLs.join(),

@@ -33,6 +33,11 @@ export class Contacts {
     return all.filter((urls) => !sharesUrl(urls, this.#self.peerURLs));
   }
 
+  /** From the last successful discovery, so that an outage of the service does not lift the limit. */
+  get votersMax(): number | undefined {
+    return this.#configured.votersMax;
+  }
+
   /** The members that the configuration omits. Their data could survive a wipe of all others. */
   get survivors(): readonly Urls[] {
     return this.#unlisted.filter((urls) => !this.#learned.get(urls.join())?.isUnrelated);

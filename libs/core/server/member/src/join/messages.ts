@@ -33,6 +33,8 @@ export interface AddRequest extends RequestBase {
   readonly feature: number;
   /** The sender replaces a permanent learner. */
   readonly staysLearner: boolean;
+  /** With this many voters, the sender joins only as a replacement. Earlier releases ignore it. */
+  readonly votersMax?: number | undefined;
   /** See `UnusableData`. */
   readonly committed?: TimelinePosition | undefined;
 }
@@ -201,6 +203,7 @@ const REQUEST_SCHEMA = union<JoinRequest>({
     name: text,
     feature: count,
     staysLearner: optionalFlag,
+    votersMax: optional(count),
     committed: COMMITTED_SCHEMA,
   }),
   promote: object({ ...BASE, clusterId: id, memberId: id, isSuccessor: optional(flag) }),

@@ -97,6 +97,8 @@ export interface ConfiguredMembers<T = ConfiguredMember> {
   readonly source?: 'flags' | 'dns' | 'token';
   /** The cluster that has published `members` to the discovery token, if any. */
   readonly publishedId?: bigint | null;
+  /** Set if the discovery token has a fixed size. See `AddRequest`. */
+  readonly votersMax?: number | undefined;
   /** Why this member cannot bootstrap from the token's registrations, and how to continue. */
   readonly obstacle?: { readonly reason: string; readonly advice: string } | null;
 }

@@ -352,6 +352,8 @@ export class Startup {
       name,
       feature,
       staysLearner,
+      // A successor does not grow the cluster, even if its predecessor has already been removed.
+      votersMax: isSuccessor ? undefined : this.#observer.contacts.votersMax,
       committed: replaced?.committed,
     };
     const request = {
