@@ -31,6 +31,7 @@ type Code = (typeof CODES)[number];
 
 const NOT_EXECUTED: Readonly<Record<string, string>> = {
   'recovery-procedures.spec.ts executes the plan': 'no-quorum forked member-down',
+  'changed-addresses.spec.ts follows both remedies': 'address-changed',
   'the advice is to inspect or repair a host, a network or a client':
     'no-answer no-leader no-reads no-writes disk-stalled status-error cut-off not-from-here silent-endpoint check-failed leader-changes behind standby many-leases many-watches slow-watches client-memory overloaded slow-disk slow-cpu slow-member few-files hash-skipped backup-behind backup-not-shared discovery-failing gateways-gone gateway-forked',
   'the advice is a change of settings or files, without a command':

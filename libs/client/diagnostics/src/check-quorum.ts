@@ -97,6 +97,7 @@ function saferAdvice(
   const has = (wanted: Finding['code']): boolean => findings.some((one) => one.code === wanted);
   if (code === 'tls-changed') return null;
   if (code === 'no-quorum' && has('tls-changed')) return after('correct the TLS settings');
+  if (code === 'no-leader' && has('address-changed')) return after('restore the peer addresses');
   const actions = actionsOf(cure);
   const restarts = actions.some(({ requires }) => requires === 'restart');
   const needsQuorum =

@@ -123,6 +123,7 @@ export const CODES = [
   'mixed-tls',
   'tls-changed',
   'peer-url-mismatch',
+  'address-changed',
   'leader-changes',
   'behind',
   'learner',

@@ -20,6 +20,7 @@ import { PROCESS_FILES } from '@conclave/telemetry';
 import { surveyMembers, withSurveyRoute } from './auth/member-survey.js';
 import { CertificateGauges } from './monitoring/certificate-gauges.js';
 import { Gauges } from './monitoring/gauges.js';
+import { LostAddressCheck } from './monitoring/lost-address-check.js';
 import { PeerUrlCheck } from './monitoring/peer-url-check.js';
 import type { NodeContext } from './node-context.js';
 import { nodeView } from './monitoring/node-view.js';
@@ -38,6 +39,7 @@ export interface MemberParts extends AssembledNode {
   /** Drives all periodic work. It has not been started. */
   readonly heartbeat: PollLoop;
   readonly upkeep: DirectoryUpkeep;
+  readonly addressCheck: LostAddressCheck;
   readonly attachments: readonly NodeAttachment[];
   readonly observeCalls: PreparedFeatures['observeCalls'];
 }
@@ -73,6 +75,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
   const view = nodeView(member.replica, version);
   const query = (url: string) => queryPeer(url, requestTimeoutMs(config.electionMs), tls);
   const peerUrlCheck = new PeerUrlCheck({ config, probe, replica: member.replica, query });
+  const addressCheck = new LostAddressCheck({ config, probe, replica: member.replica, query });
   const gauges = new Gauges(probe, member.replica, view, config, () => {
     for (const attachment of attachments) attachment.collectMetrics?.();
   });
@@ -93,13 +96,14 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
       upkeep.poll(nowMs);
       context.revocations.poll(member.replica, nowMs);
       void peerUrlCheck.poll(nowMs);
+      void addressCheck.poll(nowMs);
       gauges.tick(nowMs);
       certificates.tick(nowMs);
       beats.pass(nowMs);
     },
   };
   const pulse = heartbeat(periodic, config.heartbeatMs, { clock, probe });
-  return { ...node, heartbeat: pulse, upkeep, attachments, observeCalls };
+  return { ...node, heartbeat: pulse, upkeep, addressCheck, attachments, observeCalls };
 }
 
 /** The ports that do not refer back to the member. */
@@ -156,7 +160,9 @@ function sha256(): Sha256 {
 /** The client side of a member: gRPC, health and metrics, and the endpoints of optional features. */
 export function createClientEndpoints(parts: MemberParts): ClientEndpoints {
   const { config, telemetry, tracer, clientTls, member, view, exposition } = parts;
-  const recovery = recoveryPage(() => recoveryStatus(config, member, 'client'));
+  const recovery = recoveryPage(() =>
+    recoveryStatus(config, member, 'client', parts.addressCheck.result),
+  );
   const optional = parts.attachments.flatMap(({ endpoints = [] }) => endpoints);
   return new ClientEndpoints(
     {
@@ -201,7 +207,9 @@ export async function checkPortsFree(config: NodeConfig, tls: Tls | null): Promi
 export function memberPeerServer(parts: MemberParts): PeerServer {
   const { config, opened, member, network, view } = parts;
   const { replica } = member;
-  const recovery = recoveryPage(() => recoveryStatus(config, member, 'peer'));
+  const recovery = recoveryPage(() =>
+    recoveryStatus(config, member, 'peer', parts.addressCheck.result),
+  );
   const etcdRoutes = peerHttp(
     () => opened.clusterId,
     () => opened.machine,

@@ -27,6 +27,7 @@ import {
 import { finishRestore } from './restart-advice.js';
 import {
   type Situation,
+  addressFindings,
   forkedMembers,
   hasQuorumWithout,
   isMemberCopy,
@@ -166,8 +167,10 @@ function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] 
   }
   if (voters.length > 0 && hasQuorumWithout(situation, stopped)) {
     notes.push(
-      'a majority is running, so it should elect a leader; check the network between the peer URLs. If the logs show ' +
-        'that members reject each other, stop all of them, and run doctor again with each --data-dir',
+      addressFindings(situation).length > 0
+        ? 'a majority is running, and should elect a leader once the members have their registered peer addresses'
+        : 'a majority is running, so it should elect a leader; check the network between the peer URLs. If the logs show ' +
+            'that members reject each other, stop all of them, and run doctor again with each --data-dir',
     );
     return [];
   }

@@ -146,6 +146,22 @@ export function tlsFindings({ copies }: Situation): Finding[] {
   });
 }
 
+export function addressFindings({ copies }: Situation): Finding[] {
+  return copies.filter(isMemberCopy).flatMap(({ label, hasLeader, lostAddress }): Finding[] => {
+    if (hasLeader || lostAddress === undefined) return [];
+    const { reason, advice } = lostAddress;
+    return [
+      {
+        level: 'trouble',
+        code: 'address-changed',
+        what: `${label} has no leader, and no longer has its peer address: ${escapeText(reason.slice(0, OBSTACLE_LENGTH_MAX))}`,
+        why: 'the other members dial the registered address, which cannot be changed without a quorum',
+        cure: escapeText(advice.slice(0, OBSTACLE_LENGTH_MAX)),
+      },
+    ];
+  });
+}
+
 /** Reports the processes that run beside a cluster with a quorum, but are not its members. */
 function outsiderFindings(
   { waiting = [] }: Survey,
@@ -195,6 +211,7 @@ export function surveyFindings(survey: Survey): Finding[] {
     !hasQuorumWithout(situation, stopped);
   return [
     ...tlsFindings(situation),
+    ...addressFindings(situation),
     ...(isLost ? [noQuorumFinding(voters.length, stopped.map(nameOf))] : []),
     ...(forked.length > 0 ? [forkFinding(forked)] : outsiderFindings(survey, situation)),
   ];

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { sendBody } from '@conclave/client-endpoints';
 import {
   FORCE_RECORD,
+  type LostAddress,
   type Member,
   RECOVERY_PATH,
   type RecoveryStatus,
@@ -31,6 +32,7 @@ export function recoveryStatus(
   { name, autoJoin, initialCluster }: Pick<NodeConfig, 'name' | 'autoJoin' | 'initialCluster'>,
   { replica, watermarks, peerScheme, rejectedPeers, opened: { log, home } }: Member,
   port: 'client' | 'peer',
+  lostAddress: LostAddress | undefined,
 ): RecoveryStatus {
   const { machine, clusterId, memberId, commitIndex } = replica;
   const isWithheld = port === 'client' && machine.auth.enabled;
@@ -65,6 +67,7 @@ export function recoveryStatus(
       .flatMap(({ peerURLs }) => peerURLs),
     autoJoins: autoJoin !== null,
     tlsObstacle: peerScheme.obstacle ?? undefined,
+    lostAddress: isWithheld ? undefined : lostAddress,
     hasForceRecord: existsSync(join(home.path, 'member', FORCE_RECORD)),
   };
 }

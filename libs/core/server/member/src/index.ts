@@ -90,6 +90,7 @@ export {
 } from './startup/open-member.js';
 export {
   type DataSummary,
+  type LostAddress,
   RECOVERY_PATH,
   type RecoveryStatus,
   decodeRecoveryStatus,

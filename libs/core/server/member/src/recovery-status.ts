@@ -25,6 +25,12 @@ export type ListedMember = Pick<
   'id' | 'name' | 'isLearner' | 'peerURLs' | 'clientURLs'
 >;
 
+/** The evidence that a member without a leader no longer has its registered peer address, and the remedy. */
+export interface LostAddress {
+  readonly reason: string;
+  readonly advice: string;
+}
+
 /** Describes the data of one member. */
 export interface DataSummary {
   readonly clusterId: bigint;
@@ -56,6 +62,8 @@ export interface DataSummary {
   readonly unlistedURLs?: readonly string[] | undefined;
   /** The `PeerScheme.obstacle` of a running member. */
   readonly tlsObstacle?: string | undefined;
+  /** Releases up to 0.6.0 omit it. */
+  readonly lostAddress?: LostAddress | undefined;
   /** The index that each peer has acknowledged to this member. A shorter log was reverted. */
   readonly acknowledged?: readonly { readonly id: bigint; readonly index: Index }[] | undefined;
 }
@@ -110,6 +118,7 @@ const SCHEMA = union<RecoveryStatus>({
     autoJoins: optional(flag),
     isForcing: optional(flag),
     tlsObstacle: optional(text),
+    lostAddress: optional(object<LostAddress>({ reason: text, advice: text })),
     ...START,
   }),
   waiting: object({ name: text, hasData: flag, isRestoring: optional(flag), ...START }),
