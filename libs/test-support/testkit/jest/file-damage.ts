@@ -28,12 +28,16 @@ export function listFileKinds(directory: string): string[] {
   return [...new Set(listFiles(directory).map(kindOf))].sort();
 }
 
+export function damageFile(file: string, harm: Harm): void {
+  const damage = { deleted: rmSync, emptied: truncateSync, overwritten: overwriteBlock }[harm];
+  damage(file);
+}
+
 /** Damages all files of one kind. */
 export function damageFiles(directory: string, kind: string, harm: Harm): void {
-  const damage = { deleted: rmSync, emptied: truncateSync, overwritten: overwriteBlock }[harm];
   for (const file of listFiles(directory).filter((one) => kindOf(one) === kind)) {
     try {
-      damage(join(directory, file));
+      damageFile(join(directory, file), harm);
     } catch (error) {
       // A running member may have deleted it.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;

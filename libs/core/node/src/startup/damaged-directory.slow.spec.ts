@@ -6,10 +6,16 @@ import { join } from 'node:path';
 import { assertDefined, encodeUtf8, isDamage } from '@conclave/base';
 import { type Contents, type Risk, encodeRecoveryRequest } from '@conclave/member';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
-import { FileLogDisk, RequestFiles, readMemberFilesSync } from '@conclave/storage';
+import { FileLogDisk, RequestFiles, RocksEngine, readMemberFilesSync } from '@conclave/storage';
 import { readDirectory, verifyRows } from '@conclave/storage/inspect';
 import { exhaustiveOnly, sampledEach } from '@conclave/testkit/exhaustive';
-import { type Harm, damageFiles, listFileKinds } from '@conclave/testkit/file-damage';
+import {
+  HARMS,
+  type Harm,
+  damageFile,
+  damageFiles,
+  listFileKinds,
+} from '@conclave/testkit/file-damage';
 import { until } from '@conclave/testkit/until';
 import { KvService } from '@conclave/wire';
 import type { ConclaveNode } from '../node.js';
@@ -112,6 +118,31 @@ async function copyAfterEachWrite(): Promise<string[]> {
   return copies;
 }
 
+/** Returns two new tables. One has only deleted rows, and the other only their range deletion. */
+async function addRangeDeletion(): Promise<string[]> {
+  const listTables = (): string[] => fs.readdirSync(state).filter((name) => name.endsWith('.sst'));
+  const engine = await RocksEngine.open(state);
+  // Otherwise the new tables could start a compaction, which would merge them.
+  await new Promise((done) => engine.reclaim(done, true));
+  const before = listTables();
+  const puts = Array.from({ length: 250 }, (_, n) => ({
+    type: 'put' as const,
+    key: Uint8Array.of(0xf0, n),
+    value: randomBytes(200),
+  }));
+  const deletion = {
+    type: 'delete-range',
+    lo: Uint8Array.of(0xf0),
+    hi: Uint8Array.of(0xf1),
+  } as const;
+  for (const ops of [puts, [deletion]]) {
+    await new Promise((done) => engine.write(ops, done));
+    await new Promise((done) => engine.flush(done));
+  }
+  await new Promise((done) => engine.close(done));
+  return listTables().filter((name) => !before.includes(name));
+}
+
 /** The start must agree with the verifier. */
 async function expectRecovery(mayBeLost: boolean): Promise<void> {
   const contents = await readDirectory(dataDir, { walDir });
@@ -151,6 +182,26 @@ sampledEach<[string, string | null]>(
     },
     ALL_FILES_MS_MAX,
   );
+
+  test('no harm to the tables of a range deletion goes unnoticed', async () => {
+    const tables = await addRangeDeletion();
+    expect(tables).toHaveLength(2);
+    const verify = () => verifyRows(dataDir, new AbortController().signal);
+    for (const file of tables.map((name) => join(state, name))) {
+      const bytes = fs.readFileSync(file);
+      for (const harm of HARMS) {
+        damageFile(file, harm);
+        const { damage } = await readDirectory(dataDir, { walDir });
+        expect([harm, damage === null ? (await verify()).type : 'damaged']).toEqual([
+          harm,
+          'damaged',
+        ]);
+        fs.writeFileSync(file, bytes);
+      }
+    }
+    expect(await verify()).toEqual({ type: 'intact' });
+    await expectAllData();
+  });
 
   test('the state continues without its WAL only if the operator accepts the loss', async () => {
     fs.rmSync(readMemberFilesSync(dataDir).logDirectory, { recursive: true });

@@ -3,10 +3,10 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { temporaryDirectory } from '../testing/temporary.js';
 import { openRocks } from './binding.js';
-import { hasValidChecksums } from './file-checksums.js';
+import { type FileVerdict, verifyChecksums } from './file-checksums.js';
 import { rocksOptions } from './open-database.js';
 
-const isValid = (file: string): Promise<boolean> => hasValidChecksums(file, async () => undefined);
+const verify = (file: string): Promise<FileVerdict> => verifyChecksums(file, async () => undefined);
 
 /** Returns the table and any blob file that RocksDB writes for values of these sizes. */
 async function write(sizes: readonly number[], options = {}): Promise<string[]> {
@@ -17,7 +17,7 @@ async function write(sizes: readonly number[], options = {}): Promise<string[]> 
     ...options,
   });
   const batch = database.write({ autoDestroy: true });
-  if (sizes.length > 1) batch.tryDeleteRange(Buffer.from('a'), Buffer.from('b'));
+  if (sizes.length !== 1) batch.tryDeleteRange(Buffer.from('a'), Buffer.from('b'));
   sizes.forEach((size, n) => batch.tryPut(Buffer.from(`k${n}`), randomBytes(size)));
   await batch.flush();
   await database.flush();
@@ -35,15 +35,31 @@ test('accepts the blocks and blobs of every size that RocksDB writes', async () 
     ...(await write(sizes, { tableBlockSize: 1, enableBlobFiles: false })),
     ...(await write([...sizes, 2_500_000])),
   ];
-  expect(await Promise.all(files.map(isValid))).toEqual([true, true, true, true]);
+  expect(await Promise.all(files.map(verify))).toEqual(['intact', 'intact', 'intact', 'intact']);
 });
 
-test('rejects a change anywhere but in the footer of a table', async () => {
-  for (const file of await write([10, 300, 800])) {
-    const bytes = fs.readFileSync(file);
-    for (let at = 0; at < bytes.length - (file.endsWith('.sst') ? 53 : 0); at += 23) {
-      fs.writeFileSync(file, bytes.with(at, bytes.readUInt8(at) ^ 1));
-      expect([at, await isValid(file)]).toEqual([at, false]);
-    }
-  }
+test('accepts a table that has only a range deletion, and one with a huge block', async () => {
+  const files = [...(await write([])), ...(await write([17_000_000], { enableBlobFiles: false }))];
+  expect(await Promise.all(files.map(verify))).toEqual(['intact', 'intact']);
 });
+
+test.each([5, 7])('a table of format version %d is neither intact nor damaged', async (version) => {
+  const files = await write([10, 20], { tableFormatVersion: version });
+  expect(await Promise.all(files.map(verify))).toEqual(['unsupported']);
+});
+
+test.each([[[]], [[10, 300, 800]]])(
+  'rejects a change anywhere, with values of %j',
+  async (sizes) => {
+    for (const file of await write(sizes)) {
+      const bytes = fs.readFileSync(file);
+      const footer = bytes.length - (file.endsWith('.sst') ? 53 : 0);
+      for (let at = 0; at < bytes.length; at = at < footer ? Math.min(at + 23, footer) : at + 1) {
+        fs.writeFileSync(file, bytes.with(at, bytes.readUInt8(at) ^ 1));
+        // RocksDB rejects these when it opens the table.
+        const namesFormat = at >= footer && (at < footer + 5 || at >= bytes.length - 12);
+        expect([at, await verify(file)]).toEqual([at, namesFormat ? 'unsupported' : 'damaged']);
+      }
+    }
+  },
+);

@@ -1,8 +1,9 @@
 /**
  * Verifies the checksums of RocksDB's tables and blob files. The binding can do that only by returning every
- * row, which would make a snapshot take 70% more CPU time.
+ * row. That takes 70% more CPU time for a snapshot, and skips the blocks under a range deletion, which a
+ * compaction still reads.
  *
- * A match shows that a file is intact. A mismatch shows nothing, because the file may have another format.
+ * A mismatch is damage only if verified parts of the file show the format, and the position of the checksum.
  * See rocksdb/table/format.h (format version 6) and rocksdb/db/blob/blob_log_format.h.
  */
 import * as fs from 'node:fs';
@@ -12,13 +13,21 @@ import { maskedCrc } from './torn-manifest.js';
 import { XXH3_BYTES_MIN, xxh3 } from './xxh3.js';
 
 const READ_BYTES = 1024 * 1024;
-const BLOCK_BYTES_MAX = 16 * READ_BYTES;
 const TABLE_FOOTER_BYTES = 53;
+/** The checksum type XXH3, and the extended magic number. */
+const FOOTER_START = Buffer.from('043e007a00', 'hex');
+/** The format version, and the magic number. */
+const FOOTER_END = Buffer.from('06000000f7cff485b741e288', 'hex');
+/** RocksDB hashes all bytes but the last, and mixes that one in with this factor. */
+const LAST_BYTE_PRIME = 0x6b9083d9;
 /** The compression type, which is 0, and the checksum. */
 const BLOCK_TRAILER_BYTES = 5;
 const BLOB_HEADER = Buffer.from('378f240001'.padEnd(60, '0'), 'hex');
 /** The size of a record's header, and of the footer. */
 const BLOB_FIELDS_BYTES = 32;
+
+/** `unsupported` shows nothing about the data: the file does not have the expected structure. */
+export type FileVerdict = 'intact' | 'damaged' | 'unsupported';
 
 interface BlockHandle {
   readonly offset: number;
@@ -29,11 +38,11 @@ interface BlockHandle {
 type Fill = (buffer: Buffer, at: number) => Promise<number>;
 
 /** `pause` runs before each read. Throws its errors and those of the file system. */
-export async function hasValidChecksums(
+export async function verifyChecksums(
   file: string,
   pause: () => Promise<void>,
   uncached?: UncachedReader,
-): Promise<boolean> {
+): Promise<FileVerdict> {
   const handle = await fs.promises.open(file);
   const fill: Fill = async (buffer, at) => {
     await pause();
@@ -44,9 +53,10 @@ export async function hasValidChecksums(
   };
   try {
     const window = new FileWindow((await handle.stat()).size, fill);
-    return await (file.endsWith('.sst') ? isValidTable(window) : isValidBlobFile(window));
+    const isValid = await (file.endsWith('.sst') ? isValidTable(window) : isValidBlobFile(window));
+    return isValid ? 'intact' : 'damaged';
   } catch (error) {
-    if ((error as Error).name === 'RangeError') return false;
+    if ((error as Error).name === 'RangeError') return 'unsupported';
     throw error;
   } finally {
     await handle.close();
@@ -67,7 +77,7 @@ class FileWindow {
 
   /** The bytes are valid until the next call. Throws a `RangeError` if the file lacks them. */
   async read(at: number, length: number): Promise<Buffer> {
-    if (at < 0 || length > BLOCK_BYTES_MAX) throw new RangeError('invalid block');
+    if (at < 0 || at + length > this.size) throw new RangeError('invalid block');
     if (at < this.#start || at + length > this.#end) {
       if (length > this.#buffer.length) this.#buffer = Buffer.allocUnsafe(length);
       const bytesRead = await this.#fill(
@@ -81,31 +91,58 @@ class FileWindow {
   }
 }
 
-/** RocksDB verifies the footer when it opens the table. The blocks must cover the rest of the file. */
+/** Throws a `RangeError` if the table has another format. */
 async function isValidTable(file: FileWindow): Promise<boolean> {
   const end = file.size - TABLE_FOOTER_BYTES;
-  const footer = await file.read(end, TABLE_FOOTER_BYTES);
-  const [salt, metaSize] = [footer.readUInt32LE(9), footer.readUInt32LE(13)];
-  let verifiedBytes = 0;
-  const verify = async ({ offset, size }: BlockHandle): Promise<Buffer> => {
+  const footer = Buffer.from(await file.read(end, TABLE_FOOTER_BYTES));
+  const isKnown =
+    FOOTER_START.equals(footer.subarray(0, FOOTER_START.length)) &&
+    FOOTER_END.equals(footer.subarray(-FOOTER_END.length));
+  if (!isKnown) throw new RangeError('unknown footer');
+  const [stored, salt, metaSize] = [
+    footer.readUInt32LE(5),
+    footer.readUInt32LE(9),
+    footer.readUInt32LE(13),
+  ];
+  if (checksumOf(footer.fill(0, 5, 9), end, salt) !== stored) return false;
+  /** Returns null after a mismatch. */
+  const readBlock = async ({ offset, size }: BlockHandle): Promise<Buffer | null> => {
+    if (size < XXH3_BYTES_MIN) throw new RangeError('the block is too short');
     const bytes = await file.read(offset, size + BLOCK_TRAILER_BYTES);
-    const block = bytes.subarray(0, size);
-    const stored = (bytes.readUInt32LE(size + 1) - (salt ^ offset)) >>> 0;
-    if (
-      size < XXH3_BYTES_MIN ||
-      bytes[size] !== 0 ||
-      BigInt.asUintN(32, xxh3(block)) !== BigInt(stored)
-    )
-      throw new RangeError('checksum mismatch');
-    verifiedBytes += bytes.length;
-    return block;
+    if (checksumOf(bytes.subarray(0, size + 1), offset, salt) !== bytes.readUInt32LE(size + 1))
+      return null;
+    if (bytes[size] !== 0) throw new RangeError('the block is compressed');
+    return bytes.subarray(0, size);
   };
-  const meta = await verify({ offset: end - BLOCK_TRAILER_BYTES - metaSize, size: metaSize });
-  for (const { key, ...handle } of readHandles(meta, false)) {
-    const block = await verify(handle);
-    if (key === 'rocksdb.index') for (const data of readHandles(block, true)) await verify(data);
+  const metaOffset = end - BLOCK_TRAILER_BYTES - metaSize;
+  const meta = await readBlock({ offset: metaOffset, size: metaSize });
+  if (meta === null) return false;
+  const metaBlocks = readHandles(meta, false).sort((a, b) => a.offset - b.offset);
+  const dataEnd = startOfAdjacent(metaBlocks, metaOffset);
+  let dataBlocks: BlockHandle[] = [];
+  for (const handle of metaBlocks) {
+    const block = await readBlock(handle);
+    if (block === null) return false;
+    if (handle.key === 'rocksdb.index') dataBlocks = readHandles(block, true);
   }
-  return verifiedBytes === end;
+  if (startOfAdjacent(dataBlocks, dataEnd) !== 0) throw new RangeError('the index omits blocks');
+  for (const handle of dataBlocks) if ((await readBlock(handle)) === null) return false;
+  return true;
+}
+
+function checksumOf(bytes: Buffer, offset: number, salt: number): number {
+  const hash = Number(BigInt.asUintN(32, xxh3(bytes.subarray(0, -1))));
+  const lastByte = Math.imul(bytes.readUInt8(bytes.length - 1), LAST_BYTE_PRIME);
+  return ((hash ^ lastByte) + (salt ^ (offset + Math.floor(offset / 2 ** 32)))) >>> 0;
+}
+
+/** Throws a `RangeError` unless the blocks are adjacent up to `end`, as correctly parsed ones are. */
+function startOfAdjacent(blocks: readonly BlockHandle[], end: number): number {
+  return blocks.reduceRight((next, { offset, size }) => {
+    if (offset + size + BLOCK_TRAILER_BYTES !== next)
+      throw new RangeError('the blocks are not adjacent');
+    return offset;
+  }, end);
 }
 
 /**
@@ -140,6 +177,7 @@ function readHandles(block: Buffer, isIndex: boolean): (BlockHandle & { key: str
   return handles;
 }
 
+/** Blob files have only one format. */
 async function isValidBlobFile(file: FileWindow): Promise<boolean> {
   const end = file.size - BLOB_FIELDS_BYTES;
   const hasCrcAt = (bytes: Buffer, at: number): boolean =>

@@ -5,6 +5,8 @@ import type { DiskFailure } from '@conclave/base';
 import { UncachedReader } from '../files/uncached-reader.js';
 import { IncomingDirectory } from '../member/state-files.js';
 import { temporaryDirectory } from '../testing/temporary.js';
+import { openRocks } from './binding.js';
+import { rocksOptions } from './open-database.js';
 import { RocksEngine } from './rocks-engine.js';
 import { hasUnrecordedWrites, preserveUnrecordedWrites } from './torn-manifest.js';
 import { allRows, verifyState } from './verify-state.js';
@@ -118,6 +120,108 @@ test('an unreadable file is reported, and hides no damage in another', async () 
     message: expect.stringContaining('check the disk'),
   });
   expect(await verify(8)).toMatchObject({ type: 'damaged' });
+});
+
+test.each([0, 20, 52])(
+  'damage to byte %d of a footer is found while the page cache hides it',
+  async (byte) => {
+    const reader = new UncachedReader();
+    const read = reader.read.bind(reader);
+    const footer = fs.statSync(find('.sst')).size - 53;
+    reader.read = async (file, at, length) =>
+      (await read(file, at, length)).map((one, i) =>
+        file.endsWith('.sst') && at + i === footer + byte ? ~one : one,
+      );
+    expect(await verifyState(directory, allRows(undefined, 0, reader))).toMatchObject({
+      type: 'damaged',
+    });
+  },
+);
+
+test('files that a compaction deletes during a scrub are not damage', async () => {
+  const [table, blob] = [find('.sst'), find('.blob')];
+  const database = await openRocks(directory, rocksOptions({}));
+  const compact = async (): Promise<void> => {
+    const batch = database.write({ autoDestroy: true });
+    batch.tryDeleteRange(Buffer.of(1), Buffer.of(2));
+    await batch.flush();
+    await database.flush();
+    await database.compactRange({});
+    await database.close();
+  };
+  const reader = new UncachedReader();
+  const read = reader.read.bind(reader);
+  jest
+    .spyOn(reader, 'read')
+    .mockImplementationOnce((...parts) => compact().then(() => read(...parts)));
+  // A second attempt would list the new files, and so hide a false verdict.
+  const check = jest.fn(allRows(undefined, 0, reader));
+  expect(await verifyState(directory, check)).toEqual({ type: 'intact' });
+  expect(check).toHaveBeenCalledTimes(1);
+  expect([table, blob].filter((file) => fs.existsSync(file))).toEqual([]);
+});
+
+test('a table of another format is not checked, and hides no damage in another file', async () => {
+  const database = await openRocks(directory, {
+    ...rocksOptions({}),
+    ...{ tableFormatVersion: 5 },
+  });
+  const batch = database.write({ autoDestroy: true });
+  batch.tryPut(Buffer.of(3), Buffer.of(3));
+  await batch.flush();
+  await database.flush();
+  await database.close();
+  expect(await verifyState(directory, allRows(undefined, 0, new UncachedReader()))).toEqual({
+    type: 'unknown',
+    message: expect.stringContaining('does not support its format'),
+  });
+  flip('.blob', 0.5);
+  expect(await verifyState(directory, allRows())).toMatchObject({ type: 'damaged' });
+});
+
+describe('after a range deletion of all rows', () => {
+  let names: string[];
+  const publish = async (): Promise<DiskFailure | null> => {
+    const target = path.join(temporaryDirectory(), 'state-2');
+    const incoming = await IncomingDirectory.open(path.dirname(directory), target, {});
+    return new Promise((done) =>
+      incoming.publish((failure, engine) => (engine ? engine.close(done) : done(failure))),
+    );
+  };
+
+  beforeEach(async () => {
+    const database = await openRocks(directory, rocksOptions({}));
+    const batch = database.write({ autoDestroy: true });
+    batch.tryDeleteRange(Buffer.of(0), Buffer.of(255));
+    await batch.flush();
+    await database.flush();
+    await database.close();
+    names = fs.readdirSync(directory).filter((name) => /sst|blob/.test(name));
+  });
+
+  test('an intact state is installed as a snapshot', async () => {
+    expect(names).toHaveLength(3);
+    expect(await publish()).toBeNull();
+  });
+
+  test('a bit anywhere in any file is damage', async () => {
+    for (const name of names) {
+      for (let tenths = 0; tenths <= 10; tenths++) {
+        flip(name, tenths / 10);
+        const { type } = await verifyState(directory, allRows());
+        expect([name, tenths, type]).toEqual([name, tenths, 'damaged']);
+        flip(name, tenths / 10);
+      }
+    }
+  });
+
+  test('damage in deleted rows is reported by a compaction, and not installed as a snapshot', async () => {
+    flip('.sst', 0.5);
+    const engine = await RocksEngine.open(directory);
+    await new Promise((done) => engine.reclaim(done, true));
+    expect(await close(engine)).toMatchObject({ code: 'ECORRUPT' });
+    expect(await publish()).toMatchObject({ code: 'corrupt' });
+  });
 });
 
 test('a lack of descriptors is not damage, and no check starts near the limit', async () => {

@@ -2,9 +2,9 @@
  * Verifies a state directory without changing it, even while a member uses it.
  *
  * The binding reports corruption and I/O errors with the same code, so an error alone proves nothing. A
- * state is damaged only if a new, read-only instance of RocksDB rejects it twice, and the operating system
- * can read the files concerned each time. That instance writes nothing and shares no descriptor with the
- * member, so a full disk or a stale NFS handle cannot make it fail.
+ * state is damaged only if a checksum or a new, read-only instance of RocksDB rejects it twice, and the
+ * operating system can read the files concerned each time. That instance writes nothing and shares no
+ * descriptor with the member, so a full disk or a stale NFS handle cannot make it fail.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -15,7 +15,7 @@ import { diskFailure, storageError } from '../storage-error.js';
 import { type RocksDatabase, openRocks } from './binding.js';
 import { checkBlobFiles } from './blob-files.js';
 import { hasCurrentFormat } from './state-format.js';
-import { hasValidChecksums } from './file-checksums.js';
+import { type FileVerdict, verifyChecksums } from './file-checksums.js';
 
 const READ_ONLY = {
   readOnly: true,
@@ -27,7 +27,6 @@ const FILE_NAME = /\b(?:\d{6,}\.(?:sst|blob|log)|(?:MANIFEST|OPTIONS)-\d+|CURREN
 /** The text of EMFILE and ENFILE. They cannot be reproduced once the instance has closed its files. */
 const NO_DESCRIPTOR = /too many open files/i;
 const SPARE_DESCRIPTORS = 16;
-const SCAN_ROWS = 1_000;
 const READ_BYTES = 1024 * 1024;
 
 /** The reads that follow the checks of the format, the manifest and the file sizes. */
@@ -36,8 +35,8 @@ export type StateCheck = (database: RocksDatabase, directory: string) => Promise
 export const NO_ROWS: StateCheck = () => Promise.resolve();
 
 /**
- * Verifies the checksums of all rows. Each read of a file is followed by a pause of `pauseFactor`
- * times its duration. `uncached` also finds damage that the page cache hides from RocksDB.
+ * Verifies the checksums of all rows, including deleted ones. Each read of a file is followed by a pause of
+ * `pauseFactor` times its duration. `uncached` also finds damage that the page cache hides from RocksDB.
  */
 export function allRows(
   signal?: AbortSignal,
@@ -53,35 +52,30 @@ export function allRows(
       resumedMs = performance.now();
     };
     /** Returns null if a compaction has replaced the file since the database was opened. */
-    const isValid = (name: string, reader?: UncachedReader): Promise<boolean | null> =>
-      hasValidChecksums(path.join(directory, name), pause, reader).catch(
+    const verify = (name: string, reader?: UncachedReader): Promise<FileVerdict | null> =>
+      verifyChecksums(path.join(directory, name), pause, reader).catch(
         (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? null : Promise.reject(error)),
       );
-    // A network file system also fails with EIO, so it is no proof of damage. The check continues.
-    const unreadable: string[] = [];
+    // A file that cannot be checked must not hide damage in another.
+    let unchecked: string | undefined;
     for (const name of await listDataFiles(database)) {
-      const result = await isValid(name, uncached).catch((error: NodeJS.ErrnoException) => {
+      const result = await verify(name, uncached).catch((error: NodeJS.ErrnoException) => {
         if (error.code !== 'EIO') throw error;
-        unreadable.push(name);
+        // A network file system also fails with EIO, so it is no proof of damage.
+        unchecked ??= `cannot read ${name} in ${directory}: input/output error; check the disk, and replace this member if the error persists`;
+        return null;
       });
-      if (result !== false) continue;
-      if (uncached === undefined || !(await isValid(name))) return scanRows(database, signal);
-      throw storageError(
-        'corrupt',
-        `state ${directory} is corrupt: ${name} is intact only in the page cache`,
-      );
+      if (result === 'intact' || result === null) continue;
+      const cached = uncached === undefined ? result : await verify(name);
+      if (result === 'damaged' || cached === 'intact' || cached === 'damaged') {
+        const problem =
+          cached === 'intact' ? 'is intact only in the page cache' : 'has a checksum mismatch';
+        throw storageError('corrupt', `state ${directory} is corrupt: ${name} ${problem}`);
+      }
+      unchecked ??= `cannot verify ${name} in ${directory}: this release does not support its format`;
     }
-    if (unreadable.length === 0) return;
-    throw new Error(
-      `cannot read ${unreadable[0]} in ${directory}: input/output error; check the disk, and replace this member if the error persists`,
-    );
+    if (unchecked !== undefined) throw new Error(unchecked);
   };
-}
-
-/** RocksDB reads and verifies the values even if it does not return them. */
-async function scanRows(database: RocksDatabase, signal?: AbortSignal): Promise<void> {
-  for await (const _ of database.iterator({}, { capacity: SCAN_ROWS, values: false }))
-    signal?.throwIfAborted();
 }
 
 async function listDataFiles(database: RocksDatabase): Promise<string[]> {

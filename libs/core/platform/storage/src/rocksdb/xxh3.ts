@@ -5,7 +5,8 @@
  */
 import { assertLe } from '@conclave/base';
 
-export const XXH3_BYTES_MIN = 9;
+/** A block ends in a 32-bit count, so the algorithm for shorter inputs is omitted. */
+export const XXH3_BYTES_MIN = 4;
 
 const SECRET = Buffer.from(
   'b8fe6c3923a44bbe7c01812cf721ad1cded46de9839097db7240a4a4b7b3671fcb79e64eccc0e578825ad07dccff7221' +
@@ -16,6 +17,7 @@ const SECRET = Buffer.from(
 );
 const PRIME32_1 = 0x9e3779b1;
 const PRIME64_1 = 0x9e3779b185ebca87n;
+const PRIME_MX2 = 0x9fb21c651e98df25n;
 const INITIAL = BigUint64Array.of(
   0xc2b2ae3dn,
   PRIME64_1,
@@ -39,6 +41,7 @@ const laneBytes = Buffer.from(lanes.buffer);
 export function xxh3(input: Buffer): bigint {
   const { length } = input;
   assertLe(XXH3_BYTES_MIN, length, 'length of the input');
+  if (length <= 8) return hashShort(input);
   let sum = BigInt(length) * PRIME64_1;
   if (length <= 16) {
     const low = keyed(input, 0, 24) ^ SECRET.readBigUInt64LE(32);
@@ -57,6 +60,16 @@ export function xxh3(input: Buffer): bigint {
     for (let at = 0; at < STRIPE_BYTES; at += 16) sum += mix(laneBytes, at, at + 11);
   }
   return avalanche(sum);
+}
+
+function hashShort(input: Buffer): bigint {
+  const joined =
+    (BigInt(input.readUInt32LE()) << 32n) | BigInt(input.readUInt32LE(input.length - 4));
+  let value = joined ^ keyed(SECRET, 8, 16);
+  value ^= fold(value << 49n) ^ fold(value << 24n);
+  value = BigInt.asUintN(64, value * PRIME_MX2);
+  value = BigInt.asUintN(64, (value ^ ((value >> 35n) + BigInt(input.length))) * PRIME_MX2);
+  return value ^ (value >> 28n);
 }
 
 function fillLanes({ buffer, byteOffset, length }: Buffer): void {
