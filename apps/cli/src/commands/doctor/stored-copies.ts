@@ -17,14 +17,16 @@ export async function readDirectories(
 ): Promise<StoredCopies> {
   const found: StoredCopies[] = [];
   for (const one of directories) found.push(await orUnreadable(one, readDirectory(one, walDir)));
-  const notes = found
-    .flatMap(({ copies }) => copies)
-    .flatMap((copy) =>
-      copy.type !== 'archive' && copy.damage
-        ? `${copy.label} is damaged: ${copy.damage.message}`
-        : [],
-    );
+  const notes = found.flatMap(({ copies }) => copies).flatMap(verdictNotes);
   return mergeCopies([...found, { ...NO_COPIES, notes }]);
+}
+
+/** An intact copy has none. */
+function verdictNotes(copy: Copy): string[] {
+  if (copy.type === 'archive') return [];
+  const { label, damage, uncheckedReason } = copy;
+  if (damage) return [`${label} is damaged: ${damage.message}`];
+  return uncheckedReason ? [`${label} was not fully checked for damage: ${uncheckedReason}`] : [];
 }
 
 export async function readBackup(

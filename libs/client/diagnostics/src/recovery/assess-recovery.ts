@@ -195,7 +195,8 @@ function assessRejoin(view: View): Assessment {
     belongsTo(own, one, view) && !own.damage && !one.corrupt?.includes(own.memberId);
   const isClone = others.some(({ memberId }) => memberId === own.memberId);
   if (led.length > 0 && !isClone && led.every(isIntact)) {
-    const text = `${name} is a member of the running cluster, and no damage to its data was found`;
+    const scope = own.uncheckedReason === undefined ? '' : ' by an incomplete check';
+    const text = `${name} is a member of the running cluster, and no damage to its data was found${scope}`;
     objections.unshift({ risk: 'needless', text, isNeedless: true });
   }
   if (target === undefined) return { objections, loses: unshared };

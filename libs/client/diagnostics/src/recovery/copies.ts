@@ -16,6 +16,8 @@ export interface MemberCopy extends DataSummary {
    * entry that remains. If it is in the state, some rows cannot be read.
    */
   readonly damage?: Damage | undefined;
+  /** Why not all rows of a directory were verified. They may be damaged although `damage` is not set. */
+  readonly uncheckedReason?: string | undefined;
   /** The member cannot run on this directory, or has recorded that. */
   readonly isUnusable?: boolean;
   /** The directory has a request of `conclavectl recover`, which the next start carries out. */

@@ -20,6 +20,7 @@ export interface DirectorySummary extends DataSummary, MemberIdentity {
   readonly isPrepared: boolean;
   /** See `MemberCopy`. */
   readonly damage: Damage | undefined;
+  readonly uncheckedReason: string | undefined;
 }
 
 /** Reading all rows of a large state would delay a recovery. */
@@ -47,7 +48,7 @@ export async function summarizeDirectory(
   const verdict: Verdict =
     salvage && damage !== null
       ? { type: 'damaged', part: salvage.part, message: damage + lost }
-      : await verifyRows(dataDir, AbortSignal.timeout(VERIFY_MS_MAX));
+      : await verifyRowsInTime(dataDir);
   const damagedFiles = await findDamagedFiles(dataDir);
   const hasForceRecord = fs.existsSync(path.join(dataDir, 'member', FORCE_RECORD));
   const read = (name: string): Uint8Array | null => {
@@ -61,6 +62,7 @@ export async function summarizeDirectory(
     dataDir,
     commitIndex: Math.min(committed.index, contents.lastIndex),
     damage: verdict.type === 'damaged' ? verdict : undefined,
+    uncheckedReason: verdict.type === 'unknown' ? verdict.message : undefined,
     hasForceRecord,
     acknowledged: readAcknowledged((name) => read(`peers/${name}`)),
     isUnusable: Boolean(record?.unusable ?? salvage),
@@ -68,4 +70,11 @@ export async function summarizeDirectory(
     // A member that has enabled automatic joining since its first start has no record of that.
     autoJoins: record?.decision || record?.promotes ? true : undefined,
   };
+}
+
+async function verifyRowsInTime(dataDir: string): Promise<Verdict> {
+  const signal = AbortSignal.timeout(VERIFY_MS_MAX);
+  const verdict = await verifyRows(dataDir, signal);
+  if (verdict.type !== 'unknown' || !signal.aborted) return verdict;
+  return { type: 'unknown', message: `the check was stopped after ${VERIFY_MS_MAX / 1_000} s` };
 }
