@@ -7,13 +7,19 @@ import * as fs from 'node:fs';
 /** O_DIRECT requires aligned offsets, lengths and addresses. */
 const BLOCK_BYTES = 4096;
 const STEP_BYTES = 256 * 1024;
-/** The alignment that `malloc` guarantees. */
-const ADDRESS_STEP = 8;
+
+/**
+ * V8 maps whole pages for a resizable buffer, so its address is aligned. A read cannot test the alignment,
+ * because btrfs serves a misaligned one from the page cache without an error.
+ */
+function allocateAligned(bytes: number): Uint8Array {
+  // The types of ES2023 lack the second argument.
+  const buffer: ArrayBuffer = Reflect.construct(ArrayBuffer, [bytes, { maxByteLength: bytes }]);
+  return new Uint8Array(buffer, 0, bytes);
+}
 
 export class UncachedReader {
   #buffer: Uint8Array | null = null;
-  /** JavaScript cannot see addresses, so the aligned part of the buffer is found by trying. */
-  #shift = 0;
   #flag = fs.constants.O_DIRECT ?? 0;
 
   /** Returns fewer bytes only at the end of the file. Calls must not overlap. */
@@ -50,15 +56,9 @@ export class UncachedReader {
     offset: number,
     length: number,
   ): Promise<Uint8Array> {
-    this.#buffer ??= new Uint8Array(STEP_BYTES + BLOCK_BYTES);
-    for (; ; this.#shift += ADDRESS_STEP) {
-      const into = this.#buffer.subarray(this.#shift, this.#shift + Math.min(length, STEP_BYTES));
-      try {
-        return into.subarray(0, (await handle.read(into, 0, into.length, offset)).bytesRead);
-      } catch (error) {
-        if (!isInvalid(error) || this.#shift === BLOCK_BYTES) throw error;
-      }
-    }
+    const into = (this.#buffer ??= allocateAligned(STEP_BYTES));
+    const { bytesRead } = await handle.read(into, 0, Math.min(length, STEP_BYTES), offset);
+    return into.subarray(0, bytesRead);
   }
 }
 
