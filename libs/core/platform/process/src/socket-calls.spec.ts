@@ -25,11 +25,14 @@ linuxOnly(test)(
   'a listener accepts many connections per iteration with TCP keepalive, and releases its port',
   async () => {
     const sockets: Socket[] = [];
-    const protocols = { http1: null, http2: (socket: Socket) => void sockets.push(socket) };
+    const timers: number[] = [];
+    const http2 = (socket: Socket): void => {
+      if (sockets.push(socket) === 1) timers.push(...keepaliveTimers(port));
+    };
+    const protocols = { http1: null, http2 };
     const listener = new PortListener({ protocols, socketCalls: loadSocketCalls() });
     const { url, port } = await listener.listen('http://127.0.0.1:0');
     execFileSync(process.execPath, ['-e', CONNECT, String(port)]);
-    const timers = keepaliveTimers(port);
     let iterations = 0;
     for (; sockets.length < 48; iterations++) await new Promise(setImmediate);
     listener.close();

@@ -5,7 +5,7 @@ import { loadCFunction } from './c-library.js';
 const F_DUPFD_CLOEXEC = 1030;
 const SOL_SOCKET = 1;
 const IPPROTO_TCP = 6;
-/** etcd's settings. Accepted sockets inherit them from the listening socket. */
+/** etcd's settings. */
 const KEEPALIVE_OPTIONS = {
   SO_KEEPALIVE: [SOL_SOCKET, 9, 1],
   TCP_KEEPIDLE: [IPPROTO_TCP, 4, 30],

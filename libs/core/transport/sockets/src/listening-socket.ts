@@ -20,7 +20,7 @@ export interface SocketCalls {
   duplicate(fd: number): number;
   /** Closes the oldest connection in the kernel's queue. Returns false if there is none. */
   discardConnection(fd: number): boolean;
-  /** Enables TCP keepalive for the connections of a listening socket. Returns false on failure. */
+  /** Enables TCP keepalive for a connection. Returns false on failure. */
   enableKeepalive(fd: number): boolean;
 }
 
@@ -40,6 +40,13 @@ const DISCARDS_PER_ITERATION = 256;
 
 /** Node.js has no public access to these. Its field is null once the server is closed. */
 type NativeServer = Server & { _handle?: { fd?: number; listen(backlog: number): void } | null };
+type NativeSocket = Socket & { _handle?: { fd?: number } | null };
+
+/** On gVisor, a connection does not inherit these options from the listening socket. */
+function enableKeepalive(socket: NativeSocket, calls: SocketCalls | null): void {
+  if (calls?.enableKeepalive(socket._handle?.fd ?? -1) !== true)
+    socket.setKeepAlive(true, KEEPALIVE_IDLE_MS);
+}
 
 /** Resolves once connections are accepted. */
 export async function openListeningSocket(
@@ -47,7 +54,6 @@ export async function openListeningSocket(
   { calls, input, probe }: { calls: SocketCalls | null; input: InputScheduler; probe: Probe },
   accepted: (socket: Socket) => void,
 ): Promise<ListeningSocket> {
-  let hasKeepalive = false;
   let batch = 0;
   const endBatch = (): void => {
     backlog.accepted(batch);
@@ -60,17 +66,21 @@ export async function openListeningSocket(
     createServer({ noDelay: true }, (socket) => {
       if (batch++ === 0) setImmediate(endBatch);
       socket.on('close', onClose);
-      if (!hasKeepalive) socket.setKeepAlive(true, KEEPALIVE_IDLE_MS);
+      enableKeepalive(socket, calls);
       accepted(socket);
     });
   const first: NativeServer = create();
+  let backlogSize = BACKLOG_MAX;
+  const resize = (size: number): void => first._handle?.listen((backlogSize = size));
   const discard = (left: number): void => {
-    for (let i = 0; i < DISCARDS_PER_ITERATION; i++)
-      if (!first.listening || calls?.discardConnection(fd) !== true) return;
+    for (let i = 0; i < DISCARDS_PER_ITERATION; i++) {
+      // gVisor rejects a size below the length of the queue, so it is set again once that is empty.
+      if (!first.listening || calls?.discardConnection(fd) !== true) return resize(backlogSize);
+    }
     if (left > 0) setImmediate(discard, left - DISCARDS_PER_ITERATION);
   };
   const backlog = new AcceptBacklog(input, {
-    resize: (size) => first._handle?.listen(size),
+    resize,
     discard: () => discard(BACKLOG_MAX),
   });
   await once(first.listen({ ...at, backlog: BACKLOG_MAX }), 'listening');
@@ -79,7 +89,6 @@ export async function openListeningSocket(
   const port = typeof address === 'object' ? (address?.port ?? 0) : 0;
   const fd = first._handle?.fd ?? -1;
   if (calls !== null && port !== 0 && fd >= 0) {
-    hasKeepalive = calls.enableKeepalive(fd);
     while (servers.length < ACCEPTS_PER_ITERATION) {
       const copy = calls.duplicate(fd);
       if (copy < 0) break;
