@@ -30,6 +30,22 @@ export const ACCESS_UNIT: Mutant[] = [
     replace: 'true',
   },
   {
+    id: '683',
+    what: 'a gateway forgets revocations when a lagging member reports fewer',
+    tests: 'gateway-tls.spec',
+    file: 'apps/gateway/src/gateway-tls.ts',
+    find: 'mergeRevocations(this.#revocations, revocations)',
+    replace: 'revocations',
+  },
+  {
+    id: '684',
+    what: 'a revocation is not stored if a repetition follows in the same batch',
+    tests: 'statemachine/src/revoked-certificates.spec',
+    file: 'libs/core/state/statemachine/src/revoked-certificates.ts',
+    find: 'this.#dirty ||= merged',
+    replace: 'this.#dirty = merged',
+  },
+  {
     id: '601',
     what: 'users with different certificates share one queued read',
     tests: 'plain/read-queue',

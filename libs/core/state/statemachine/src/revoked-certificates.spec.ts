@@ -1,3 +1,4 @@
+import type { EngineOp } from '@conclave/base';
 import { RequestField, Revocations } from '@conclave/wire';
 import { RevokedCertificates } from './revoked-certificates.js';
 import { LogWriter, Member } from './testing/member.js';
@@ -19,4 +20,15 @@ test('the saved row is read, and is not changed by a request above the limit', (
   expect(revoked.add({ serials, users: [] })).toBe('too-many-revocations');
   expect([revoked.list, revoked.rows()]).toEqual([LIST, [ROW]]);
   expect(revoked.add({ serials: serials.slice(1_000), users: [] })).toBeNull();
+});
+
+test('a revocation is stored although its batch repeats it, and a later repetition writes nothing', () => {
+  const revoked = new RevokedCertificates();
+  const batch = (): EngineOp[] => {
+    const ops: EngineOp[] = [];
+    for (let i = 0; i < 2; i++) revoked.add(LIST);
+    revoked.takeOps(ops);
+    return ops;
+  };
+  expect([batch(), batch()]).toEqual([[{ type: 'put', ...ROW }], []]);
 });
