@@ -1,4 +1,5 @@
 /** Runs every health check. `conclavectl doctor` and the console both use this. */
+import { CERTIFICATE_REVOKED } from '@conclave/wire';
 import { recoverCommands, runDoctor } from './advice/actions.js';
 import { advice, adviceText, renderAdvice } from './advice/advice.js';
 import { checkClientMemory } from './check-client-memory.js';
@@ -60,7 +61,6 @@ const ENDPOINT_ADVICE = {
   why: 'clients that use this endpoint cannot connect',
   cure: 'set --endpoints or ETCDCTL_ENDPOINTS to the client URL of a running member or gateway',
 };
-const REVOKED = /rejected the connection: certificate serial \w+ revoked/;
 const REVOKED_ADVICE = {
   why: 'the server is running, but this client certificate is revoked',
   cure: 'issue a new certificate for this user, or set --cert and --key to a valid one',
@@ -74,7 +74,7 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
         level: 'warning',
         code: 'silent-endpoint',
         what: `endpoint ${url} is unreachable: ${fault}`,
-        ...(REVOKED.test(fault) ? REVOKED_ADVICE : ENDPOINT_ADVICE),
+        ...(CERTIFICATE_REVOKED.test(fault) ? REVOKED_ADVICE : ENDPOINT_ADVICE),
       };
     });
   if (!('members' in facts)) {
@@ -100,7 +100,7 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
 
 function noAnswer(silent: Finding, { hasPeerUrls, hasDataDirs }: EndpointFacts): Finding {
   const critical: Finding = { ...silent, level: 'trouble', code: 'no-answer' };
-  if (REVOKED.test(silent.what)) return critical;
+  if (CERTIFICATE_REVOKED.test(silent.what)) return critical;
   const next = hasPeerUrls ? '' : advice`, or try: ${runDoctor('--peer-urls URLS')}`;
   const exited = hasDataDirs
     ? ''

@@ -16,6 +16,7 @@ import { ObservedChannel } from '../hints/observed-channel.js';
 import { LoginError, failureText } from '../subcommand/errors.js';
 import { promptSecret } from '../terminal/standard-input.js';
 import type { ConnectionSettings } from './connection-settings.js';
+import { ReconnectMonitor } from './reconnect-monitor.js';
 
 export function hasCode(error: unknown, code: ClientError['code']): error is ClientError {
   return error instanceof ClientError && error.code === code;
@@ -31,11 +32,14 @@ export class Endpoints implements ClusterConnection {
   readonly connection: ConnectionSettings;
   readonly #channels = new Map<string, GrpcChannel>();
   readonly #client: Client;
+  readonly #monitor: ReconnectMonitor;
   #isClosed = false;
 
-  constructor(connection: ConnectionSettings) {
+  /** `warn` receives a line if a stream cannot reconnect. */
+  constructor(connection: ConnectionSettings, warn: (text: string) => void = () => undefined) {
     this.connection = connection;
     const { endpoints, login, token, commandTimeoutMs } = connection;
+    this.#monitor = new ReconnectMonitor(endpoints.length, warn);
     let password = login?.password ?? null;
     this.#client = new Client({
       endpoints,
@@ -101,7 +105,7 @@ export class Endpoints implements ClusterConnection {
       ...(tls === null ? {} : { tls: tls.dialOptions(host) }),
       ...(responseBytesMax === undefined ? {} : { messageBytesMax: responseBytesMax }),
     };
-    const channel = new ObservedChannel(url, options, this.connection);
+    const channel = new ObservedChannel(url, options, this.connection, this.#monitor);
     // A stream can be opened after `close`, and its connection would keep the process alive.
     if (this.#isClosed) channel.close();
     this.#channels.set(url, channel);

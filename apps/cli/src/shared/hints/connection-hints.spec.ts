@@ -1,5 +1,6 @@
 import { type ClientCall, Status, type StatusCode } from '@conclave/base';
 import { GrpcChannel } from '@conclave/grpc-client';
+import { ReconnectMonitor } from '../connection/reconnect-monitor.js';
 import { connectionHints, hintFor } from './connection-hints.js';
 import { type CallFailure, clearFailureLog } from './failure-log.js';
 import { ObservedChannel } from './observed-channel.js';
@@ -31,7 +32,8 @@ test("a server's report of its own TLS problem gets no hint", async () => {
 function call(url: string, code: StatusCode, message = ''): void {
   const open = jest.spyOn(GrpcChannel.prototype, 'open').mockReturnValue({} as ClientCall);
   const events = { message: jest.fn(), drained: jest.fn(), ended: jest.fn() };
-  new ObservedChannel(url, {}, {}).open('/a/b', new Map(), null, events);
+  const monitor = new ReconnectMonitor(1, jest.fn());
+  new ObservedChannel(url, {}, {}, monitor).open('/a/b', new Map(), null, events);
   open.mock.calls[0]?.[3].ended(code, message, 'unsent');
   open.mockRestore();
 }

@@ -69,7 +69,7 @@ export function etcdctlCommand<T>(command: EtcdctlCommand<T>): CommandRunner {
     const format = readFormat(settingOf(flags, environment, 'write-out'), formats);
     const hex = parseBool(settingOf(flags, environment, 'hex')) === true;
     const printer = new Printer(format, hex, out);
-    const endpoints = new Endpoints(connection);
+    const endpoints = new Endpoints(connection, err.print);
     try {
       return await command.run(options, { endpoints, connection, printer, out, err });
     } finally {
