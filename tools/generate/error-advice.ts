@@ -188,8 +188,8 @@ export const EXTENSION_ERRORS: readonly DocumentedError[] = [
   ],
   [
     'FAILED_PRECONDITION',
-    'conclave: a member or gateway still uses the certificate with serial <serial> (reported by <member>); install new certificates, and restart the members and gateways one at a time',
-    'Then repeat the revocation. The serial number may also come from `revoked.crl`.',
+    'conclave: a member or gateway still uses the certificate with serial <serial> (reported by <member>); install new certificates, and restart the members and gateways one at a time; <remedy>',
+    'Then repeat the revocation. The remedy applies to a stolen host, which you cannot restart. The serial number may also come from `revoked.crl`.',
   ],
 ];
 

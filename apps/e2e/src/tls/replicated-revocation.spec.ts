@@ -67,10 +67,10 @@ async function ok(...args: string[]): Promise<string> {
 
 const failure = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) });
 
-function start(app: Bundle, name: string, flags: string[], env = {}): TestProcess {
+function start(app: Bundle, name: string, flags: string[], env = {}, from = 'pki'): TestProcess {
   const tls = ['', 'peer-'].flatMap((kind) => [
-    `--${kind}cert-file=${pki(`${name}.crt`)}`,
-    `--${kind}key-file=${pki(`${name}.key`)}`,
+    `--${kind}cert-file=${at(from, `${name}.crt`)}`,
+    `--${kind}key-file=${at(from, `${name}.key`)}`,
     `--${kind}trusted-ca-file=${pki('ca.crt')}`,
   ]);
   const server = startApp(app, [...flags, ...tls, '--client-cert-auth'], env);
@@ -234,6 +234,62 @@ test("a server's certificate is revoked only once all members report that it is 
   expect(await results(certificateOf('user-bob'))).toEqual(ACCEPTED);
 });
 
+test('a gateway that stays connected cannot prevent its revocation', async () => {
+  fs.cpSync(pki(), at('stolen'), { recursive: true });
+  const flags = [`--endpoints=${peerUrl}`, `--listen-client-urls=${gatewayUrl}`];
+  await ready(startMember(), start('gateway', 'gateway', flags, {}, 'stolen'));
+  await ok('certs', 'renew', pki());
+  fs.cpSync(pki(), at('copy'), { recursive: true });
+  await ok('certs', 'renew', at('copy'));
+  expect(await ctl('certs', 'revoke', at('copy'), pki('member.crt'), '--force')).toMatchObject(
+    failure('remove it'),
+  );
+  const args = ['certs', 'revoke', pki(), at('stolen/gateway.crt')];
+  expect(await ctl(...args)).toMatchObject(failure('with --force'));
+  expect(await results(certificateOf('user-bob'))).toEqual(ACCEPTED);
+  await ok(...args, '--force');
+  const isUnready = async () =>
+    (await httpGet(`${gatewayUrl}/readyz`, certificateOf('user-bob'))).status === 503;
+  await until('the gateway is disconnected', isUnready);
+  expect(await results(certificateOf('gateway', 'stolen'), [peerUrl])).toEqual(['revoked']);
+  expect(await results(certificateOf('user-bob'), [memberUrl])).toEqual(['404']);
+});
+
+test('a running command exits when its certificate is revoked, and warns of an outage', async () => {
+  const member = startMember();
+  await ready(member);
+  await ok('put', 'k', 'first');
+  const run = (user: string, ...args: string[]): TestProcess => {
+    const files = [`--cert=${pki(`user-${user}.crt`)}`, `--key=${pki(`user-${user}.key`)}`];
+    const connection = [
+      `--endpoints=${memberUrl}`,
+      `--cacert=${pki('ca.crt')}`,
+      '--dial-timeout=30s',
+    ];
+    const command = startApp('cli', [...args, ...connection, ...files]);
+    running.push(command);
+    return command;
+  };
+  const ofAnn = [run('ann', 'watch', 'k', '--rev=1'), run('ann', 'elect', '--listen', 'e')];
+  const ofBob = run('bob', 'watch', 'k', '--rev=1');
+  const leader = run('bob', 'elect', 'e', 'v');
+  await until('all are served', () =>
+    [...ofAnn, ofBob, leader].every(({ output }) => output !== ''),
+  );
+  await ok('certs', 'revoke', pki(), 'ann');
+  await until('the commands exit', () => ofAnn.every(({ exit }) => exit !== null));
+  for (const { exit, output } of ofAnn) {
+    expect(output).toMatch(/Error: .*certificate serial \w+ revoked/);
+    expect(exit).not.toMatchObject({ code: 0 });
+  }
+  expect(ofBob.output).not.toContain('Warning');
+  await member.stop();
+  await until('the watch warns', () => ofBob.output.includes('cannot reconnect'));
+  await ready(startMember());
+  await ok('put', 'k', 'second');
+  await until('the watch continues', () => ofBob.output.includes('second'));
+});
+
 test('only root revokes, and a saved copy revokes neither a server nor the users of another CA', async () => {
   await ok('certs', 'init', at('other'), '--hosts', 'localhost', '--users', 'root,ann');
   const serial = new X509Certificate(fs.readFileSync(pki('member.crt'))).serialNumber;
@@ -261,15 +317,15 @@ test('only root revokes, and a saved copy revokes neither a server nor the users
   expect(await results(certificateOf('user-ann'), [memberUrl])).toEqual(['404']);
 });
 
-test('the command fails if a flag selects a cluster that is down, but not if only variables do', async () => {
+test('the command fails if a flag or a variable selects a cluster that does not commit', async () => {
   const env = {
     ETCDCTL_ENDPOINTS: memberUrl,
     ETCDCTL_CERT: pki('user-bob.crt'),
     ETCDCTL_KEY: pki('user-bob.key'),
   };
   expect(await runApp('cli', ['certs', 'revoke', pki(), 'ann'], { env })).toMatchObject({
-    code: 0,
-    stdout: expect.stringContaining('Nothing is enforced yet'),
+    ...failure('has not confirmed'),
+    stdout: expect.stringContaining('lists 1 revoked certificate'),
   });
   const down = await ctl(
     'certs',
@@ -284,8 +340,14 @@ test('the command fails if a flag selects a cluster that is down, but not if onl
   expect(fs.readdirSync(pki()).join()).not.toMatch(/ann|root/);
   await ok('certs', 'renew', pki(), '--users', 'root');
   await ok('certs', 'init', at('other'), '--hosts', 'localhost', '--users', 'ann');
-  for (let run = 0; run < 2; run++)
-    expect(await ok('certs', 'revoke', at('other'), 'ann')).toContain('Nothing is enforced yet');
+  const args = ['certs', 'revoke', at('other'), 'ann'];
+  const stdout = expect.stringContaining('Nothing is enforced yet');
+  for (const variables of [env, { ETCDCTL_ENDPOINTS: memberUrl }]) {
+    const result = await runApp('cli', args, { env: variables });
+    expect(result).toMatchObject({ ...failure('was not contacted'), stdout });
+  }
+  const unset = { ...env, ETCDCTL_ENDPOINTS: '', ETCDCTL_CERT: '' };
+  expect(await runApp('cli', args, { env: unset })).toMatchObject({ code: 0, stdout });
   expect((await ctl('certs', 'revoke', at('other'))).code).toBe(2);
 });
 

@@ -49,11 +49,8 @@ import { isHostsDirectory, revokedByMember } from './issued-serials.js';
 export const certsRevoke = withFileErrors('certs', revoke, failureText);
 
 interface RevokeCall extends RevocationOptions, Pick<CommandCall, 'out' | 'err'> {
-  /**
-   * Only variables select the cluster, and the operator distributes the list. As in earlier releases, the
-   * command then succeeds once it has written the list.
-   */
-  readonly isListEnough: boolean;
+  /** Also revokes a certificate that has open peer connections. */
+  readonly force: boolean;
 }
 
 async function revoke({ args, environment, out, err }: CommandCall): Promise<void> {
@@ -61,16 +58,15 @@ async function revoke({ args, environment, out, err }: CommandCall): Promise<voi
   const [path, ...names] = flags.words;
   if (!path) throw new UsageError('certs revoke requires a DIR argument');
   const directory = resolve(path);
-  const isListEnough =
-    !hasConnectionFlag(flags) && !isHostsDirectory(directory) && signsList({ directory, names });
-  const options = { directory, names, days: orUsageError(readDays(flags)), out, err, isListEnough };
-  let cluster: Endpoints | null = null;
-  try {
-    cluster = connect(directory, flags, environment);
-  } catch (error) {
-    if (!isListEnough) throw error;
-    err.print(`Warning: cannot connect to the cluster: ${failureText(error)}`);
-  }
+  const options = {
+    directory,
+    names,
+    days: orUsageError(readDays(flags)),
+    out,
+    err,
+    force: flags.bool('force'),
+  };
+  const cluster = connect(directory, flags, environment);
   if (names.length === 0 && (cluster === null || !existsSync(listIn(directory)))) {
     throw new UsageError('certs revoke requires a user name or a certificate file');
   }
@@ -78,6 +74,19 @@ async function revoke({ args, environment, out, err }: CommandCall): Promise<voi
     if (cluster === null) out.line(offlineText(directory, await revokeCertificates(options)));
     else await revokeInCluster(cluster, options).finally(() => cluster.close());
   });
+  const variables = clusterVariables(environment);
+  if (cluster !== null || variables.length === 0) return;
+  throw new Error(
+    `the cluster of ${variables.join(' and ')} was not contacted, because the environment has no client certificate from the CA in ${directory}\n` +
+      'Repeat this command with --endpoints. If you need only the list, unset the variables.',
+  );
+}
+
+/** Lists the variables that are set, and would select a cluster for any other command. */
+function clusterVariables(environment: Environment): string[] {
+  return ['ENDPOINTS', 'DISCOVERY_SRV', 'CERT']
+    .flatMap((name) => [`CONCLAVECTL_${name}`, `ETCDCTL_${name}`])
+    .filter((name) => environment[name]);
 }
 
 function hasConnectionFlag(flags: Flags): boolean {
@@ -109,7 +118,7 @@ function isIssuedIn(directory: string, certFile: string): boolean {
 }
 
 async function revokeInCluster(cluster: Endpoints, call: RevokeCall): Promise<void> {
-  const { directory, names, out, err } = call;
+  const { directory, names, out } = call;
   const isHost = isHostsDirectory(directory);
   // On a host without the CA's key, only the list keeps `renewal` from installing the next certificate.
   if (names.length > 0 && isHost) requireCa(directory, 'the revocation list');
@@ -125,7 +134,7 @@ async function revokeInCluster(cluster: Endpoints, call: RevokeCall): Promise<vo
     if (plan.hasServer) await requireAllMembers(cluster);
     // The revocation may include the certificate of this connection, so it is the last request.
     outdated = await oldGateways(cluster);
-    await commitRevocation(cluster, plan);
+    await commitRevocation(cluster, plan, call.force);
   } catch (error) {
     return fallBackToList(cluster, call, plan, error);
   }
@@ -133,9 +142,9 @@ async function revokeInCluster(cluster: Endpoints, call: RevokeCall): Promise<vo
   if (signsList(call)) out.print(summaryText(await writeRevocations(call, plan)));
   retireUsers(call, plan);
   if (outdated.length === 0) return;
-  const text = `these gateways run a release before 0.6.0, and enforce only --client-crl-file: ${outdated.join(', ')}; upgrade or stop them`;
-  if (!call.isListEnough) throw new Error(text);
-  err.print(`Warning: ${text}`);
+  throw new Error(
+    `these gateways run a release before 0.6.0, and enforce only --client-crl-file: ${outdated.join(', ')}; upgrade or stop them`,
+  );
 }
 
 /** If a user's files remained, the next `certs renew` would issue a valid certificate. */
@@ -152,17 +161,17 @@ async function fallBackToList(
   plan: RevocationPlan,
   cause: unknown,
 ): Promise<void> {
-  const { directory, out, err, isListEnough } = call;
+  const { directory, out, err } = call;
   const reason = `the cluster has not confirmed the revocation: ${failureText(cause)}`;
   const failure = (advice: string): Error => new Error(`${reason}\n${advice}`, { cause });
   // Servers may load the list, and every later revocation commits it.
   if (reason.includes(CERTIFICATE_IN_USE)) throw failure('Nothing was changed.');
-  if (plan.hasServer && !isUnsupported(cause) && !isListEnough) {
+  if (plan.hasServer && !isUnsupported(cause)) {
     throw failure(
       "A server's certificate is revoked only while all members respond. Start or remove those that are down, and repeat this command.",
     );
   }
-  const summary = signsList(call) ? await writeRevocations(call, plan) : null;
+  if (signsList(call)) out.print(summaryText(await writeRevocations(call, plan)));
   const advice = isUnsupported(cause)
     ? 'Upgrade the cluster to 0.6.0 or later, finalize the upgrade, and repeat this command.'
     : 'Correct the error, and repeat this command.';
@@ -177,9 +186,6 @@ async function fallBackToList(
       err.print(
         'Warning: until the upgrade is finalized, this command may miss certificates that another host has issued; run it on every host',
       );
-    } else if (isListEnough && summary !== null) {
-      err.print(`Warning: ${reason}`);
-      out.line(offlineText(directory, summary));
     } else {
       throw failure(
         `${advice} Until then, only a server's --client-crl-file can reject the certificates.`,

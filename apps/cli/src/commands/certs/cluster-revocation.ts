@@ -31,12 +31,14 @@ const SKEW_MS_MAX = 60_000;
 export async function commitRevocation(
   cluster: Endpoints,
   { entries, users }: RevocationPlan,
+  force: boolean,
 ): Promise<void> {
   const serials = entries.map(({ serial }) => BigInt(`0x${serial}`).toString(16));
   const { untilMs } = await cluster.request(CertificatesService.revoke, {
     serials,
     users,
     nowMs: Date.now(),
+    force,
   });
   const behindMs = users.length === 0 ? 0 : Math.max(0, untilMs - Date.now());
   await sleep(SETTLE_MS + Math.min(behindMs, SKEW_MS_MAX));

@@ -7,7 +7,12 @@ export const CERTS = flagsOf([
   ['days', 'N', '365', 'validity of certificates and revocation lists, in days'],
 ]);
 
-export const CERTS_REVOKE = CERTS.filter(({ name }) => name === 'days');
+export const CERTS_REVOKE = [
+  ...CERTS.filter(({ name }) => name === 'days'),
+  ...flagsOf([
+    ['force', '', '', 'disconnect the gateways and other hosts that still use the certificate'],
+  ]),
+];
 
 export const CERTS_ROTATE_CA = [
   ...flagsOf([['stage', 'STAGE', '', 'stage to run: trust, issue or retire']]),
@@ -32,6 +37,6 @@ export const CERTS_INSTALL = flagsOf([
 
 declare module '../../shared/flags/flag-table.js' {
   interface FlagTables {
-    certs: typeof CERTS | typeof CERTS_ROTATE_CA | typeof CERTS_INSTALL;
+    certs: typeof CERTS | typeof CERTS_REVOKE | typeof CERTS_ROTATE_CA | typeof CERTS_INSTALL;
   }
 }

@@ -48,15 +48,15 @@ export class MemberRevocations {
     if (existsSync(this.#file)) this.add(readSaved(this.#file, this.#cas, probe));
   }
 
+  ownSerials(): string[] {
+    const { clientTls, peerTls } = this.#ports;
+    return [clientTls, peerTls].flatMap((tls) => tls?.ownSerials() ?? []);
+  }
+
   /** Lists this member's certificates, and those of the members and gateways that are connected to it. */
   serialsInUse(): string[] {
-    const { clientTls, peerTls } = this.#ports;
-    const lists = [
-      clientTls?.ownSerials(),
-      peerTls?.ownSerials(),
-      peerTls?.revokedPeers.openSerials(),
-    ];
-    return [...new Set(lists.flatMap((serials) => serials ?? []))];
+    const open = this.#ports.peerTls?.revokedPeers.openSerials() ?? [];
+    return [...new Set([...this.ownSerials(), ...open])];
   }
 
   /** Adds revocations from outside the replicated state, except those that would disconnect a server. */
@@ -65,7 +65,8 @@ export class MemberRevocations {
     if (used.length > 0) {
       this.#probe.log('error', 'not importing the revocation of certificates that servers use', {
         serials: used.join(),
-        advice: 'replace these certificates, and revoke them again',
+        advice:
+          'replace these certificates, and revoke them again, with --force if a stolen host uses one',
       });
     }
     this.#enforce({ serials: serials.filter((serial) => !used.includes(serial)), users });

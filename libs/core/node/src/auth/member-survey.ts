@@ -11,7 +11,12 @@ const PATH = '/members/survey';
 const TIMEOUT_MS = 3_000;
 
 function localReport({ opened, revocations }: NodeContext) {
-  return { id: hexId(opened.memberId), nowMs: Date.now(), serials: revocations.serialsInUse() };
+  return {
+    id: hexId(opened.memberId),
+    nowMs: Date.now(),
+    serials: revocations.serialsInUse(),
+    ownSerials: revocations.ownSerials(),
+  };
 }
 
 export function withSurveyRoute(context: NodeContext, next: Http1Handler): Http1Handler {
@@ -32,12 +37,13 @@ export async function surveyMembers(
     const { body } = await requestPeer(url, { path: PATH, timeoutMs: TIMEOUT_MS, tls, addresses });
     const page = JSON.parse(body) as ReturnType<typeof localReport>;
     if (page.id !== hexId(id)) throw new Error(`${url} leads to another member`);
-    return { id, aheadMs: page.nowMs - Date.now(), serials: [...page.serials] };
+    const ownSerials = Array.isArray(page.ownSerials) ? page.ownSerials : undefined;
+    return { id, aheadMs: page.nowMs - Date.now(), serials: [...page.serials], ownSerials };
   };
   const members = opened.machine.members.filter(({ id }) => ids.includes(id));
   const results = members.map(async ({ id, peerURLs }) =>
     id === opened.memberId
-      ? { id, aheadMs: 0, serials: localReport(context).serials }
+      ? { ...localReport(context), id, aheadMs: 0 }
       : Promise.any(peerURLs.map((url) => query(id, url))).catch(() => []),
   );
   return (await Promise.all(results)).flat();

@@ -28,8 +28,9 @@ export interface RevokeCertificatesRequest {
   serials: string[];
   users: string[];
   nowMs: number;
+  force: boolean;
 }
-export const RevokeCertificatesRequest: Codec<RevokeCertificatesRequest> = /* @__PURE__ */ tableCodec('conclave.RevokeCertificatesRequest', 'serials:s*1 users:s*2 nowMs:N3');
+export const RevokeCertificatesRequest: Codec<RevokeCertificatesRequest> = /* @__PURE__ */ tableCodec('conclave.RevokeCertificatesRequest', 'serials:s*1 users:s*2 nowMs:N3 force:o4');
 
 /** `conclave.RevokeCertificatesResponse` */
 export interface RevokeCertificatesResponse {

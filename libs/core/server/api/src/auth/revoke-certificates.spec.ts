@@ -60,3 +60,20 @@ test.each([
   expect(bench.status(REVOKE, request)).toContain(error ?? '');
   expect(bench.replica.machine.revocations.serials).toEqual(error === null ? [serial] : []);
 });
+
+test.each([
+  ['a connection', { serials: ['a', 'b'], ownSerials: ['b'] }, false, 'with --force'],
+  ['a connection', { serials: ['a', 'b'], ownSerials: ['b'] }, true, null],
+  ['a member', { serials: ['a'], ownSerials: ['a'] }, false, 'remove it'],
+  ['a member', { serials: ['a'], ownSerials: ['a'] }, true, 'remove it'],
+  ['a member of 0.6.0 or its connection', { serials: ['a'] }, true, 'upgrade that member'],
+  ['no server of 0.6.0', { serials: ['b'] }, true, null],
+])('%s uses the certificate: %j, with force %s', (_, report, force, error) => {
+  const bench = new Bench();
+  bench.replica.raiseFeature(Feature.REVOCATIONS);
+  const reports = [{ id: bench.replica.memberId, aheadMs: 0, ...report }];
+  const surveyMembers = (_ids: unknown, done: (all: typeof reports) => void) => done(reports);
+  Object.assign(bench.api.context.ports, { surveyMembers });
+  expect(bench.status(REVOKE, { serials: ['a'], force })).toContain(error ?? '');
+  expect(bench.replica.machine.revocations.serials).toEqual(error === null ? ['a'] : []);
+});

@@ -18,7 +18,7 @@ import { requireFeature } from '../maintenance/upgrade.js';
 const SKEW_MS_MAX = 60_000;
 
 export function revokeCertificates(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  const { serials, users, nowMs } = RevokeCertificatesRequest.decode(body);
+  const { serials, users, nowMs, force } = RevokeCertificatesRequest.decode(body);
   const ownMs = Math.floor(api.replica.clock.wallMs());
   const untilMs = Math.max(nowMs, ownMs);
   const added = { serials, users: users.map((name) => ({ name, untilMs })) };
@@ -28,7 +28,7 @@ export function revokeCertificates(api: ApiContext, call: UnaryCall, body: Uint8
   survey(api, (reports) => {
     if (call.isFinished) return;
     // This precedes the feature check, after which the caller would fall back to a revocation list.
-    const inUse = checkUnused(api, serials, reports);
+    const inUse = checkUnused(api, serials, reports, force);
     if (inUse !== null) return call.end(Status.FAILED_PRECONDITION, inUse);
     requireFeature(api, call, Feature.REVOCATIONS, () => {
       if (!isQuorum(api, reports)) return call.fail('revocation-unchecked');
@@ -58,15 +58,42 @@ function isQuorum({ replica }: ApiContext, reports: Reports): boolean {
   return 2 * voters.filter(({ id }) => reports.some((one) => one.id === id)).length > voters.length;
 }
 
-function checkUnused(api: ApiContext, serials: readonly string[], reports: Reports): string | null {
+/**
+ * A stolen host must not prevent its revocation. `force` therefore ignores open connections, and a member
+ * that presents the certificate itself can be removed.
+ */
+function checkUnused(
+  api: ApiContext,
+  serials: readonly string[],
+  reports: Reports,
+  force: boolean,
+): string | null {
   const added = new Set(serials);
   for (const serial of api.replica.machine.revocations.serials) added.delete(serial);
-  for (const report of reports) {
-    const serial = report.serials.find((one) => added.has(one));
-    if (serial === undefined) continue;
-    return `${CERTIFICATE_IN_USE} with serial ${serial} (reported by ${nameOf(api, report)}); install new certificates, and restart the members and gateways one at a time`;
+  const refusal = (
+    used: (report: MemberSurvey) => readonly string[],
+    remedy: string,
+  ): string | null => {
+    for (const report of reports) {
+      const serial = used(report).find((one) => added.has(one));
+      if (serial === undefined) continue;
+      return `${CERTIFICATE_IN_USE} with serial ${serial} (reported by ${nameOf(api, report)}); install new certificates, and restart the members and gateways one at a time; ${remedy}`;
+    }
+    return null;
+  };
+  const own = refusal(
+    (one) => one.ownSerials ?? [],
+    'if you no longer control that member, remove it',
+  );
+  if (own !== null) return own;
+  if (force) {
+    const unseparated = (one: MemberSurvey) => (one.ownSerials === undefined ? one.serials : []);
+    return refusal(unseparated, 'to use --force, first upgrade that member');
   }
-  return null;
+  return refusal(
+    (one) => one.serials,
+    'to disconnect a host that you no longer control, run certs revoke with --force',
+  );
 }
 
 /** The caller may share this member's clock. Certificates from a clock that is behind are still revoked. */
