@@ -6,6 +6,7 @@ import type { MethodRow } from '@conclave/wire';
 import { KEY } from '../../../../libs/core/server/api/src/testing/sample-requests.js';
 
 const SECRET = decodeUtf8(KEY);
+const LOCK_ID = 'a'.repeat(20);
 
 const PLAIN_ROUTES = [
   ['GET', `/api/keys/${SECRET}`],
@@ -16,6 +17,10 @@ const PLAIN_ROUTES = [
   ['DELETE', `/api/keys/${SECRET}`],
   ['DELETE', `/api/keys/${SECRET}?lock=${SECRET}@2`],
   ['POST', `/api/renew/${SECRET}`],
+  ['GET', `/api/locks/${SECRET}`],
+  ['PUT', `/api/locks/${SECRET}?id=${LOCK_ID}&wait=1`],
+  ['POST', `/api/locks/${SECRET}?id=${LOCK_ID}`],
+  ['DELETE', `/api/locks/${SECRET}?id=${LOCK_ID}`],
   ['GET', '/api/list?prefix='],
   ['GET', `/api/list?prefix=${SECRET}&page=2-2-0.AA`],
   ['GET', '/api/list?prefix=&delimiter=/'],

@@ -143,9 +143,11 @@ export {
   deleteOp,
   firstUnder,
   modifiedAt,
+  predecessorOf,
   prefixOf,
   prefixRange,
   putOp,
+  rangeOf,
   rangeOp,
 } from './concurrency/queue-requests.js';
 export { type Recipe, type RecipeCall, type RecipeStep, Recipes } from './concurrency/recipes.js';

@@ -3,6 +3,8 @@ import { httpExemption, requestTypeOf } from './exemptions.js';
 
 test.each([
   ['POST', '/api/renew/a', 'request'],
+  ['POST', '/api/locks/a?id=1', 'request'],
+  ['PUT', '/api/locks/a?id=1', 'none'],
   ['POST', 'http://proxy:80/api/renew?key=a', 'request'],
   ['POST', '/v3/lease/keepalive', 'request'],
   ['PUT', '/v2/keys/a', 'request'],

@@ -31,7 +31,7 @@ export const RENEWAL_METHOD = LeaseService.leaseKeepAlive.path;
 
 /** Only its body shows whether a v2 `PUT` is a renewal. */
 const RENEWALS_AND_MONITORING =
-  /^PUT \/v2\/keys|^\w+ \/(?:api\/renew|v3\w*\/(?:kv\/)?lease\/keepalive|health|livez|readyz|metrics|version)/;
+  /^PUT \/v2\/keys|^POST \/api\/locks|^\w+ \/(?:api\/renew|v3\w*\/(?:kv\/)?lease\/keepalive|health|livez|readyz|metrics|version)/;
 /** A browser does not reconnect after an error status. */
 const EVENT_STREAMS = /^GET \/api\/events/;
 const ORIGIN = /^https?:\/\/[^/]*/i;

@@ -27,6 +27,7 @@ export const ERROR_STATUS = {
   'page-expired': 410,
   'precondition-failed': 412,
   'too-large': 413,
+  'lock-held': 423,
   'precondition-required': 428,
   'too-many-requests': 429,
   internal: 500,

@@ -30,4 +30,5 @@ export interface ApiRequest {
 /** The API's own response headers. */
 export const EVENT_ID_HEADER = 'Conclave-Event-Id';
 export const FENCING_TOKEN_HEADER = 'Conclave-Fencing-Token';
+export const LOCK_HEADER = 'Conclave-Lock';
 export const TTL_HEADER = 'Conclave-TTL';

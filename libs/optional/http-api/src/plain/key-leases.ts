@@ -5,7 +5,7 @@
  * must survive without keys. If a cleanup fails or its server stops, the empty lease expires by itself.
  */
 import { createHash } from 'node:crypto';
-import { KvService, LeaseService } from '@conclave/wire';
+import { type KeyValue, KvService, LeaseService } from '@conclave/wire';
 import { type ApiCaller, UNCANCELABLE } from './api-caller.js';
 import { ApiError, hasCode, isTemporary } from './api-error.js';
 import type { PlainLimits } from './plain-limits.js';
@@ -33,6 +33,11 @@ export function leaseIdOf(key: Uint8Array, ttl: number, writeId: string | null):
   return withChecksum(legacyLeaseId(key, ttl, source), key);
 }
 
+/** Reports whether this API has granted the key's lease for it. */
+export function isKeyLease({ key, lease }: Pick<KeyValue, 'key' | 'lease'>): boolean {
+  return lease !== 0n && lease === withChecksum(lease, key);
+}
+
 /** Returns the lease of a key if this API has granted it. Revision 0 is the current one. */
 export async function readKeyLease(
   caller: ApiCaller,
@@ -41,7 +46,7 @@ export async function readKeyLease(
 ): Promise<bigint | null> {
   const range = { key, revision, serializable: revision > 0, keysOnly: true };
   const lease = (await caller.readAsServer(KvService.range, range)).kvs[0]?.lease ?? 0n;
-  return lease !== 0n && lease === withChecksum(lease, key) ? lease : null;
+  return isKeyLease({ key, lease }) ? lease : null;
 }
 
 type Cleanup = () => Promise<void>;

@@ -1,6 +1,7 @@
 /** The OpenAPI 3.1 document at `/api/openapi.json`. Tests compare it with the routes and the server. */
 import { ERROR_STATUS, type ErrorCode } from './api-error.js';
-import { EVENT_ID_HEADER, FENCING_TOKEN_HEADER, TTL_HEADER } from './api-request.js';
+import { EVENT_ID_HEADER, FENCING_TOKEN_HEADER, LOCK_HEADER, TTL_HEADER } from './api-request.js';
+import { LOCK_ID_PATTERN, LOCK_TTL_SECONDS, TOKEN_MAX } from './lock-routes.js';
 import { PAGE_KEYS_MAX, TTL_SECONDS_MAX, WAIT_SECONDS_MAX } from './plain-limits.js';
 import { REVISIONS_PATTERN, TAGS_PATTERN } from './preconditions.js';
 import { PAGE_TOKEN_PATTERN } from './read-routes.js';
@@ -200,6 +201,72 @@ function renewOperations(key: object, suffix: string): object {
   };
 }
 
+function lockOperations(name: object, suffix: string): object {
+  const query = parameter.bind(null, 'query');
+  const id = required(query('id', matching(LOCK_ID_PATTERN.source), 'New for each acquisition.'));
+  const token = query('token', count(TOKEN_MAX), 'The fencing token of the acquisition.');
+  const ttl = { ...PARAMETERS.ttl, description: `In seconds. Default: ${LOCK_TTL_SECONDS}.` };
+  const wait = (description: string): object => ({ ...PARAMETERS.wait, description });
+  const lock = {
+    [LOCK_HEADER]: required({ description: 'The encoded value for `lock`.', schema: STRING }),
+    ...HEADERS.token,
+  };
+  const remaining = 'The seconds for which the lock is held, from when the request was sent.';
+  const held = {
+    description: 'The caller holds the lock.',
+    headers: { ...lock, [TTL_HEADER]: required({ description: remaining, schema: REVISION }) },
+  };
+  const headers = { ...lock, ...HEADERS.etag };
+  return {
+    get: {
+      operationId: `getHolder${suffix}`,
+      summary: 'Read or follow the holder of a lock, or the leader of an election',
+      parameters: [
+        name,
+        wait('Seconds to wait for a holder, or for a change of the one in `If-None-Match`.'),
+        PARAMETERS.ifNoneMatch,
+      ],
+      responses: {
+        200: { description: "The holder's value.", headers, content: VALUE },
+        304: { description: 'The holder matches `If-None-Match`.', headers },
+        ...errorResponses('key-not-found', 'no-ttl'),
+      },
+    },
+    put: {
+      operationId: `acquire${suffix}`,
+      summary: 'Acquire a lock, or campaign in an election',
+      parameters: [name, id, ttl, wait('Seconds to wait. Without it, the caller is not queued.')],
+      requestBody: { description: "Default: the client's address.", content: VALUE },
+      responses: {
+        204: held,
+        ...errorResponses(
+          'lock-held',
+          'lock-lost',
+          'no-ttl',
+          'body-timeout',
+          'too-large',
+          'quota-exceeded',
+        ),
+      },
+    },
+    post: {
+      operationId: `renew${suffix}`,
+      summary: 'Restart the TTL of a lock',
+      parameters: [name, id, token],
+      responses: { 204: held, ...errorResponses('lock-lost') },
+    },
+    delete: {
+      operationId: `release${suffix}`,
+      summary: 'Release a lock, or leave its queue',
+      parameters: [name, id, token],
+      responses: {
+        204: { description: 'The ID neither holds the lock nor waits for it.' },
+        ...errorResponses(),
+      },
+    },
+  };
+}
+
 const EVENTS_DESCRIPTION = `Give either \`prefix\` or \`key\`. The data of each event is JSON.
 
 - \`reset\`: the state follows, so discard all keys.
@@ -290,6 +357,8 @@ export function openApiDocument(): object {
       '/api/keys': keyOperations(inQuery, 'AnyKey'),
       '/api/renew/{key}': renewOperations(inPath, 'Key'),
       '/api/renew': renewOperations(inQuery, 'AnyKey'),
+      '/api/locks/{key}': lockOperations(inPath, 'Lock'),
+      '/api/locks': lockOperations(inQuery, 'AnyLock'),
       ...selectionPaths(),
     },
     components: {

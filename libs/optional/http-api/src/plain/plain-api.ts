@@ -13,12 +13,14 @@ import {
   type ApiRequest,
   EVENT_ID_HEADER,
   FENCING_TOKEN_HEADER,
+  LOCK_HEADER,
   TTL_HEADER,
 } from './api-request.js';
 import { EventEncoder } from './event-encoder.js';
 import { streamEvents } from './event-route.js';
 import { Exchange, JSON_TYPE } from './exchange.js';
 import { KeyLeases } from './key-leases.js';
+import { acquireLock, getLock, releaseLock, renewLock } from './lock-routes.js';
 import { OpenExchanges } from './open-exchanges.js';
 import { openApiDocument } from './openapi.js';
 import { PageReader } from './page-reader.js';
@@ -64,6 +66,16 @@ export const ROUTES: readonly Route[] = [
   },
   { path: '/api/renew', hasKey: true, methods: { POST: { serve: renewKey, parameters: [] } } },
   {
+    path: '/api/locks',
+    hasKey: true,
+    methods: {
+      GET: { serve: getLock, parameters: ['wait'] },
+      PUT: { serve: acquireLock, parameters: ['id', 'ttl', 'wait'] },
+      POST: { serve: renewLock, parameters: ['id', 'token'] },
+      DELETE: { serve: releaseLock, parameters: ['id', 'token'] },
+    },
+  },
+  {
     path: '/api/list',
     hasKey: false,
     methods: { GET: { serve: listKeys, parameters: LIST_PARAMETERS } },
@@ -82,7 +94,13 @@ export const ROUTES: readonly Route[] = [
   },
 ];
 
-const EXPOSED_HEADERS = ['ETag', EVENT_ID_HEADER, FENCING_TOKEN_HEADER, TTL_HEADER].join(', ');
+const EXPOSED_HEADERS = [
+  'ETag',
+  EVENT_ID_HEADER,
+  FENCING_TOKEN_HEADER,
+  LOCK_HEADER,
+  TTL_HEADER,
+].join(', ');
 
 function sendOpenApi({ exchange }: ApiRequest): void {
   exchange.respond(200, { 'Content-Type': JSON_TYPE }, `${jsonText(openApiDocument())}\n`);

@@ -35,19 +35,28 @@ export function streamChanges(
   selection: KeySelection,
   from: Position,
 ): Promise<void> {
-  return new SelectionWatch(request, selection, from, true).run();
+  const { exchange } = request;
+  const watch = (exchange.listener = new SelectionWatch(request, selection, from, true));
+  return watch.run().finally(() => (exchange.listener = null));
 }
 
-/** Resolves as soon as the selection may differ from its state at `from`, or after `seconds`. */
+/** Resolves as soon as a selection may differ from its state at `from`, or after `delayMs`. */
 export function waitForChange(
   request: ApiRequest,
-  selection: KeySelection,
+  selections: readonly KeySelection[],
   from: Position,
-  seconds: number,
+  delayMs: number,
 ): Promise<void> {
-  const watch = new SelectionWatch(request, selection, from, false);
-  const timer = setTimeout(() => watch.stop(), 1_000 * seconds);
-  return watch.run().finally(() => clearTimeout(timer));
+  const { exchange } = request;
+  const watches = selections.map((one) => new SelectionWatch(request, one, from, false));
+  const stop = (): void => watches.forEach((watch) => watch.stop());
+  const timer = setTimeout(stop, delayMs);
+  exchange.listener = { stop, drained() {} };
+  return Promise.race(watches.map((watch) => watch.run())).finally(() => {
+    clearTimeout(timer);
+    stop();
+    exchange.listener = null;
+  });
 }
 
 class SelectionWatch implements ServerCall, ExchangeListener {
@@ -76,9 +85,8 @@ class SelectionWatch implements ServerCall, ExchangeListener {
     return new Promise((resolve, reject) => {
       if (exchange.isStopped) return resolve();
       this.#settle = (error) => (error === null ? resolve() : reject(error));
-      exchange.listener = this;
       const call = caller.handlerOf(WatchService.watch).open(this);
-      if (exchange.listener !== this) return;
+      if (this.#settle === null) return;
       this.#call = call;
       const createRequest = WatchCreateRequest.create({
         key: this.#selection.key,
@@ -97,7 +105,6 @@ class SelectionWatch implements ServerCall, ExchangeListener {
     if (this.#settle === null) return;
     this.#settle(error);
     this.#settle = null;
-    this.#request.exchange.listener = null;
     // The handler may be in the middle of a delivery. If it ends the call first, `end` clears it.
     queueMicrotask(() => this.#call?.cancelled());
   }
@@ -113,7 +120,7 @@ class SelectionWatch implements ServerCall, ExchangeListener {
   }
 
   idle(): void {
-    if (!this.#isStream) return;
+    if (this.#settle === null) return;
     const heartbeat = positionEvent('heartbeat', this.#selection, this.#cursor.position);
     this.#request.exchange.send(Buffer.from(heartbeat));
   }

@@ -201,7 +201,7 @@ async function grantLease({ caller }: ApiRequest, ID: bigint, TTL: number): Prom
   }
 }
 
-function readValue({ message, bodies, limits }: ApiRequest): Promise<Uint8Array> {
+export function readValue({ message, bodies, limits }: ApiRequest): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const fail = (code: ErrorCode, text: string): void => reject(new ApiError(code, text));
     const tooLarge = (): void => fail('too-large', 'the value exceeds --max-request-bytes');

@@ -1,0 +1,200 @@
+/**
+ * `/api/locks`: acquire, renew, release and follow a lock, which is also an election.
+ *
+ * The client names each acquisition with an ID, and all state is in the lock's keys (lock-queue.ts). Any
+ * server can therefore continue a request that another has begun.
+ */
+import type { OutgoingHttpHeaders } from 'node:http';
+import { toByteString } from '@conclave/base';
+import { EtcdError, type KeyValue, LeaseService } from '@conclave/wire';
+import { UNCANCELABLE } from './api-caller.js';
+import { ApiError, hasMessage, invalidValue } from './api-error.js';
+import { type ApiRequest, FENCING_TOKEN_HEADER, LOCK_HEADER, TTL_HEADER } from './api-request.js';
+import { isKeyLease } from './key-leases.js';
+import {
+  type Grant,
+  LockQueue,
+  type LockState,
+  holderOf,
+  isHeld,
+  requireTtl,
+} from './lock-queue.js';
+import { TTL_SECONDS_MAX, WAIT_SECONDS_MAX } from './plain-limits.js';
+import { Preconditions, entityTag } from './preconditions.js';
+import { waitForChange } from './selection-watch.js';
+import { readValue } from './write-routes.js';
+
+/** Longer than the lease ID that names a ticket of etcd's, and than a host name that two jobs might share. */
+export const LOCK_ID_PATTERN = /^[0-9A-Za-z_-]{20,64}$/;
+export const LOCK_TTL_SECONDS = 30;
+export const TOKEN_MAX = Number.MAX_SAFE_INTEGER;
+/** A waiter's lease is renewed this many times per TTL, as clients do. */
+const RENEWALS_PER_TTL = 3;
+
+export async function acquireLock(request: ApiRequest): Promise<void> {
+  const startMs = performance.now();
+  const { target, exchange } = request;
+  const queue = new LockQueue(request);
+  const id = idOf(request);
+  const seconds = target.count('wait', WAIT_SECONDS_MAX);
+  const endMs = startMs + 1_000 * (seconds ?? 0);
+  const entered = await enter(request, queue, id, seconds === null);
+  if ('token' in entered) return respond(request, entered);
+  for (let state = entered; ; state = await queue.read(id)) {
+    const { ticket } = state;
+    if (ticket === undefined || !isKeyLease(ticket)) throw placeLost();
+    // The client counts the TTL from when it sent the request.
+    const waited = Math.floor((performance.now() - startMs) / 1_000);
+    const ttl = await keepAlive(request, ticket, placeLost);
+    const grant = { key: ticket.key, token: ticket.createRevision, ttl: waited + ttl };
+    if (isHeld(state)) return respond(request, grant);
+    const obstacle = await queue.obstacle(state, ticket);
+    if (obstacle === undefined) {
+      if (await queue.mark(ticket)) return respond(request, grant);
+      continue;
+    }
+    if (obstacle.lease === 0n) await revoke(request, ticket);
+    requireTtl(obstacle);
+    const leftMs = endMs - performance.now();
+    if (leftMs <= 0) throw lockHeld('repeat the request to keep waiting, or send DELETE to stop');
+    const changed = waitForChange(request, [queue.selectionOf(obstacle)], state.position, leftMs);
+    while (await isPendingAfter(changed, (1_000 * ttl) / RENEWALS_PER_TTL))
+      await keepAlive(request, ticket, placeLost);
+    if (exchange.isStopped) throw new ApiError('unavailable', 'the server is stopping');
+  }
+}
+
+/** Creates the caller's ticket if it has none. A waiter does not retain the value after this. */
+async function enter(
+  request: ApiRequest,
+  queue: LockQueue,
+  id: string,
+  onlyIfFree: boolean,
+): Promise<Grant | LockState> {
+  const ttl = request.target.count('ttl', TTL_SECONDS_MAX) ?? LOCK_TTL_SECONDS;
+  const body = await readValue(request);
+  // This read also rejects a caller without permission, before it has a lease.
+  let state = await queue.read(id);
+  if (state.ticket !== undefined) return state;
+  requireTtl(state.first);
+  requireTtl(state.marker);
+  if (!onlyIfFree || (state.first ?? state.marker) === undefined) {
+    const value = body.length > 0 ? body : Buffer.from(request.caller.host);
+    const grant = await queue.enter(id, value, ttl, onlyIfFree);
+    if (grant !== null) return grant;
+    state = await queue.read(id);
+  }
+  if (onlyIfFree && state.ticket === undefined) throw lockHeld('add ?wait=SECONDS to wait for it');
+  return state;
+}
+
+/** It continues after a disconnection, so that a holder whose renewals time out keeps its lock. */
+export async function renewLock(request: ApiRequest): Promise<void> {
+  const queue = new LockQueue(request);
+  const ticket = await ownTicket(request, queue);
+  if (ticket === undefined || !isHeld({ ticket, marker: await queue.get(null) })) throw lockLost();
+  const ttl = await keepAlive(request, ticket, lockLost, UNCANCELABLE);
+  respond(request, { key: ticket.key, token: ticket.createRevision, ttl });
+}
+
+/** Also leaves the queue. It succeeds if there is nothing to release, so that it can be repeated. */
+export async function releaseLock(request: ApiRequest): Promise<void> {
+  const ticket = await ownTicket(request, new LockQueue(request));
+  if (ticket !== undefined && isKeyLease(ticket)) await revoke(request, ticket);
+  request.exchange.respond(204, {});
+}
+
+/** With `wait`, the response is delayed while the holder matches `If-None-Match`, or there is still none. */
+export async function getLock(request: ApiRequest): Promise<void> {
+  const { target, exchange } = request;
+  const queue = new LockQueue(request);
+  const conditions = new Preconditions(request.message);
+  const endMs = performance.now() + 1_000 * (target.count('wait', WAIT_SECONDS_MAX) ?? 0);
+  for (;;) {
+    const state = await queue.read(null);
+    const holder = holderOf(state);
+    requireTtl(holder);
+    const isKnown = !conditions.passesIfNoneMatch(holder?.modRevision ?? 0);
+    const isAwaited = conditions.ifNoneMatch === null ? holder === undefined : isKnown;
+    const leftMs = endMs - performance.now();
+    if (isAwaited && leftMs > 0 && !exchange.isStopped) {
+      const keys = holder ? [queue.selectionOf(holder)] : [queue.marker, queue.tickets];
+      await waitForChange(request, keys, state.position, leftMs);
+      continue;
+    }
+    if (holder === undefined) throw new ApiError('key-not-found', 'the lock has no holder');
+    const headers = lockHeaders(holder.key, holder.createRevision);
+    headers['ETag'] = entityTag(holder.modRevision);
+    if (isKnown) return exchange.respond(304, headers);
+    headers['Content-Type'] = 'application/octet-stream';
+    return exchange.respond(200, headers, holder.value);
+  }
+}
+
+function idOf({ target }: ApiRequest): string {
+  const id = target.text('id') ?? '';
+  if (LOCK_ID_PATTERN.test(id)) return id;
+  const rule = '20 to 64 letters, digits, - or _ that are new for each acquisition, such as a UUID';
+  throw invalidValue('id', rule, id);
+}
+
+/** With `token`, a later ticket that has the same ID is not the caller's. */
+async function ownTicket(request: ApiRequest, queue: LockQueue): Promise<KeyValue | undefined> {
+  const token = request.target.count('token', TOKEN_MAX);
+  const ticket = await queue.get(idOf(request));
+  return token === null || token === ticket?.createRevision ? ticket : undefined;
+}
+
+/** Returns the TTL. */
+async function keepAlive(
+  { caller }: ApiRequest,
+  { lease }: KeyValue,
+  lost: () => ApiError,
+  options = {},
+): Promise<number> {
+  const { TTL } = await caller.call(LeaseService.leaseKeepAlive, { ID: lease }, options);
+  if (TTL <= 0) throw lost();
+  return TTL;
+}
+
+async function revoke({ caller }: ApiRequest, { lease }: KeyValue): Promise<void> {
+  try {
+    await caller.call(LeaseService.leaseRevoke, { ID: lease }, UNCANCELABLE);
+  } catch (error) {
+    if (!hasMessage(error, EtcdError.LEASE_NOT_FOUND)) throw error;
+  }
+}
+
+function isPendingAfter(work: Promise<void>, delayMs: number): Promise<boolean> {
+  let timer: NodeJS.Timeout | undefined;
+  return new Promise<boolean>((resolve, reject) => {
+    // No wait is longer, and a delay of weeks would overflow the timer.
+    timer = setTimeout(resolve, Math.min(delayMs, 1_000 * WAIT_SECONDS_MAX), true);
+    work.then(() => resolve(false), reject);
+  }).finally(() => clearTimeout(timer));
+}
+
+function respond({ exchange }: ApiRequest, { key, token, ttl }: Grant): void {
+  exchange.respond(204, { ...lockHeaders(key, token), [TTL_HEADER]: ttl });
+}
+
+function lockHeaders(key: Uint8Array, token: number): OutgoingHttpHeaders {
+  const encoded = toByteString(key).replaceAll(
+    /[^\w./~-]/g,
+    (char) => `%${char.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`,
+  );
+  return { [LOCK_HEADER]: `${encoded}@${token}`, [FENCING_TOKEN_HEADER]: token };
+}
+
+function lockHeld(advice: string): ApiError {
+  return new ApiError('lock-held', `another client holds the lock; ${advice}`);
+}
+
+function lockLost(): ApiError {
+  return new ApiError('lock-lost', 'this ID does not hold the lock; acquire it again');
+}
+
+function placeLost(): ApiError {
+  const text = 'the place in the queue has expired or was deleted; acquire the lock again';
+  return new ApiError('lock-lost', text);
+}
