@@ -6,9 +6,10 @@ export const LOCK_COMMANDS = clusterCommands('concurrency', {
   'lock NAME [COMMAND ARG...]': {
     summary: 'Acquires a named lock',
     flags: LOCK,
-    about: `Runs COMMAND while holding the lock, with ETCD_LOCK_KEY and ETCD_LOCK_REV in its
-environment, then releases the lock and exits with the command's exit code. If COMMAND has flags,
-put -- before it. Without COMMAND, prints the lock key and holds the lock until interrupted.`,
+    about: `Runs COMMAND while holding the lock, then releases the lock and exits with the command's exit
+code. COMMAND receives ETCD_LOCK_KEY, ETCD_LOCK_REV and the fencing token CONCLAVE_LOCK_TOKEN in its
+environment. If it has flags, put -- before it. Without COMMAND, prints the lock key and holds the
+lock until interrupted.`,
     examples: ['lock jobs/nightly ./backup.sh', 'lock jobs/nightly -- rsync -a data/ host:data/'],
     words: ['key', 'none'],
     load: async () => (await import('./lock.js')).lockCommand,

@@ -1,7 +1,7 @@
 /** `elect`: campaigns and remains the leader until interrupted, or observes the election. */
 import { Status, assertDefined } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
-import { ElectionService, KvService, RangeResponse } from '@conclave/wire';
+import { ElectionService, RangeResponse } from '@conclave/wire';
 import { ArgumentError } from '../../shared/subcommand/errors.js';
 import { type EtcdctlContext, etcdctlCommand } from '../../shared/subcommand/etcdctl-command.js';
 import { ELECT } from './flags.js';
@@ -33,13 +33,15 @@ export const electCommand = etcdctlCommand({
 function campaign(
   name: Uint8Array,
   value: Uint8Array,
-  { endpoints, printer }: EtcdctlContext,
+  { endpoints, printer, err }: EtcdctlContext,
 ): Promise<void> {
   return withSession(endpoints, DEFAULT_TTL_SECONDS, async (session) => {
     const request = { name, value, lease: session.lease.id };
     const { leader } = await session.acquire(ElectionService.campaign, request);
     const { key } = assertDefined(leader, 'a completed campaign returns the leader key');
-    printer.show(RangeResponse, await endpoints.request(KvService.range, { key }));
+    const lost = (): void =>
+      err.print('Warning: the leadership was lost; another client may now lead');
+    printer.show(RangeResponse, await session.confirm(key, lost));
     await session.hold('elect: session expired');
   });
 }
