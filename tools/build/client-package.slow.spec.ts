@@ -119,9 +119,21 @@ test.each([
 });
 
 test('--pack writes a tarball that includes the license and the README', () => {
-  const [, tarball] = /npm install (.+\.tgz)$/m.exec(output)!;
+  const [, tarball] = /cp (.+\.tgz) \. /.exec(output)!;
   const names = run('tar', ['-tzf', tarball!]).output.split('\n');
   for (const wanted of ['LICENSE', 'README.md', 'THIRD-PARTY-NOTICES.txt', 'cjs/index.js']) {
     expect(names).toContain(`package/${wanted}`);
   }
+});
+
+test('after the printed command, `npm ci` works in a copy of the project', () => {
+  const [command] = /cp .+$/m.exec(output)!;
+  const [project, copy] = [join(home, 'web'), join(home, 'far/away/web')];
+  fs.mkdirSync(project);
+  fs.writeFileSync(join(project, 'package.json'), '{"name":"web"}');
+  const offline = `--offline --no-audit --cache ${join(home, 'cache')}`;
+  expect(run('sh', ['-c', `cd web && ${command} ${offline}`]).status).toBe(0);
+  fs.cpSync(project, copy, { recursive: true, filter: (path) => !path.endsWith('node_modules') });
+  fs.rmSync(join(home, 'cache'), { recursive: true });
+  expect(run('sh', ['-c', `cd far/away/web && npm ci ${offline}`]).status).toBe(0);
 });

@@ -65,6 +65,8 @@ export function pack(out: string, install: string): void {
     console.error(`npm pack failed in ${out}`);
     process.exit(1);
   }
-  const tarball = path.join(path.dirname(out), packed.stdout.trim());
-  console.log(`To install the package in your project, run: ${install} ${tarball}`);
+  const name = packed.stdout.trim();
+  // npm records the path of the archive, so one outside the project would break `npm ci` elsewhere.
+  const commands = `cp ${path.join(path.dirname(out), name)} . && ${install} ./${name}`;
+  console.log(`In your project, copy and install the package, and commit the archive: ${commands}`);
 }
