@@ -27,7 +27,7 @@ import {
 } from './client-connection.js';
 
 export interface GrpcChannelOptions {
-  /** The `node:tls` options for an `https:` URL. */
+  /** The `node:tls` options for an `https:` URL. `lookup` applies to any URL. */
   readonly tls?: ConnectionOptions;
   /** The connection timeout. Default: 5,000. */
   readonly connectTimeoutMs?: number;

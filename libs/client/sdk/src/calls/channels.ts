@@ -14,6 +14,8 @@ export interface ClosableChannel extends Channel {
    * link, this shows that the server is alive while a health check waits behind the transfer.
    */
   readonly progress?: number;
+  /** The server is unresponsive. If the endpoint has another, this ends all calls and moves to that. */
+  leave?(): void;
   /** @deprecated The client never calls this method. */
   ask?(call: unknown): boolean;
   /** @deprecated The client never calls this method. */

@@ -204,6 +204,7 @@ export class Liveness {
       else stream.setStalled(error);
     }
     for (const write of writes) write.abandon(error);
+    this.#channels.get(url).leave?.();
     this.#stopIfUnused(url);
   }
 }

@@ -8,19 +8,22 @@ import { httpDialOptions } from '@conclave/sockets';
 import type { ClientOptions } from 'ws';
 import type { Dial } from '../calls/channels.js';
 import type { DialOptions, TlsOptions } from './dial-options.js';
+import { NamedChannel } from './named-channel.js';
 import { SocketChannel } from './socket-channel.js';
 import type { OpenWebSocket, WebSocketLike } from './web-socket.js';
 
 export function dialWith(options: DialOptions): Dial {
   const { tls, dialTimeoutMs, pingIntervalMs } = options;
-  return (url) => {
-    if (url.startsWith('ws')) return new SocketChannel(url, openWebSocket(tls), dialTimeoutMs);
-    return new GrpcChannel(url, {
-      connectTimeoutMs: dialTimeoutMs,
-      ...(pingIntervalMs === undefined ? {} : { pingIntervalMs }),
-      ...(tls === undefined ? {} : { tls: tls as ConnectionOptions }),
+  return (url) =>
+    new NamedChannel((lookup) => {
+      const socket = { ...tls, lookup };
+      if (url.startsWith('ws')) return new SocketChannel(url, openWebSocket(socket), dialTimeoutMs);
+      return new GrpcChannel(url, {
+        connectTimeoutMs: dialTimeoutMs,
+        ...(pingIntervalMs === undefined ? {} : { pingIntervalMs }),
+        tls: socket as ConnectionOptions,
+      });
     });
-  };
 }
 
 // WebSockets for Node, using `ws`. Unlike the built-in WebSocket, it works on Node 20, accepts TLS

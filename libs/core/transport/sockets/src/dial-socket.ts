@@ -24,7 +24,7 @@ export function dialSocket(authority: URL, tls: DialTlsOptions = {}): Socket {
   const host = authority.hostname.replace(/^\[|\]$/g, '');
   const isPlain = authority.protocol === 'http:';
   const port = Number(authority.port || (isPlain ? 80 : 443));
-  if (isPlain) return connect({ host, port });
+  if (isPlain) return connect({ host, port, lookup: tls.lookup });
   const name = isIP(host) === 0 ? { servername: host } : {};
   return dialTls({ ALPNProtocols: ['h2'], ...name, ...tls, host, port });
 }
