@@ -24,6 +24,14 @@ test.each(SEEDS)(
     expect([...seen]).toEqual(
       expect.arrayContaining(['0', '201', '412', '429', '507', 'fenced', 'lock-lost', 'level']),
     );
+    expect([...seen]).toEqual(
+      expect.arrayContaining([
+        '423',
+        'app/queue as queue',
+        'app/mixed as queue',
+        'app/mixed as key',
+      ]),
+    );
   },
   300_000,
 );

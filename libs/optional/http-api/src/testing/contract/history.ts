@@ -22,13 +22,21 @@ export interface Write {
   outcome: number | 'rejected' | 'unknown';
 }
 
+/** The value of each lock from `/api/locks`, which the server writes more than once. */
+export const QUEUED_VALUE = 'queued';
+/** Keeps a fenced key out of its lock's queue. */
+const FENCED_PREFIX = 'app/by/';
+
 /** A key that is changed only under a lock, and only by the holder with this token. */
 export function fencedKey(lock: string, token: number): string {
-  return `${lock}.fenced/${token}`;
+  return `${FENCED_PREFIX}${lock}.fenced/${token}`;
 }
 
 /** The time during which a response has entitled its client to a lock. */
 export interface Hold {
+  readonly name: string;
+  /** Tokens are ordered only among the holders of one kind. */
+  readonly kind: 'key' | 'queue';
   readonly token: number;
   readonly fromMs: number;
   toMs: number;
@@ -89,7 +97,10 @@ export class History {
     }
     const holds = this.holds.filter(({ fromMs, toMs }) => fromMs < toMs);
     for (const one of holds) {
-      const next = holds.find(({ token, fromMs }) => token > one.token && fromMs < one.toMs);
+      const next = holds.find(({ name, kind, token, fromMs }) => {
+        const isLater = kind === one.kind ? token > one.token : fromMs >= one.fromMs;
+        return name === one.name && isLater && fromMs < one.toMs;
+      });
       if (next)
         this.report(2, `the holder with token ${one.token} outlasts the start of ${next.token}`);
     }
@@ -99,7 +110,7 @@ export class History {
   checkFencing(changes: readonly Change[]): void {
     const created = new Map<string, number>();
     for (const { key, value, revision } of changes) {
-      const [lock = '', token] = key.split('.fenced/');
+      const [lock = '', token] = key.replace(FENCED_PREFIX, '').split('.fenced/');
       if (token !== undefined && created.get(lock) !== Number(token))
         this.report(2, `${key} was changed at ${revision}, after its lock had ended`);
       if (value === null) created.delete(key);
@@ -110,7 +121,7 @@ export class History {
   #checkWrites(changes: readonly Change[]): void {
     const revisions = new Map<string, number>();
     for (const { key, value, revision } of changes) {
-      if (value === null) continue;
+      if (value === null || value === QUEUED_VALUE) continue;
       if (this.#writes.get(value)?.key !== key)
         this.report(3, `no client wrote ${JSON.stringify(value)} to ${key}`);
       if (revisions.has(value))

@@ -3,7 +3,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import type { Client } from '@conclave/sdk';
 import { KvService } from '@conclave/wire';
-import { type History, type Write, fencedKey } from './history.js';
+import { type History, type Hold, QUEUED_VALUE, type Write, fencedKey } from './history.js';
 import type { Request } from './http-connection.js';
 import type { Result, ServiceClient } from './service-client.js';
 import { pause } from './site.js';
@@ -111,10 +111,11 @@ export const putCarelessly: Job = async (client, history) => {
 async function writeUnderLock(
   client: ServiceClient,
   history: History,
+  key: string,
   token: number,
 ): Promise<boolean> {
-  const write = history.newWrite(fencedKey('app/lock', token));
-  const query = `?lock=app/lock@${token}`;
+  const write = history.newWrite(fencedKey(key, token));
+  const query = `?lock=${key}@${token}`;
   const headers = client.random.pick([{}, { 'if-none-match': '"1", W/"1"' }]);
   const isDelete = client.random.chance(0.3);
   const result = await client.write(
@@ -127,32 +128,81 @@ async function writeUnderLock(
   return result.code !== 'lock-lost';
 }
 
-export const holdLock: Job = async (client, history) => {
-  const write = history.newWrite('app/lock');
-  const lock = await client.write(putOf(write, '?ttl=2', CREATE));
-  settle(write, lock);
-  if (!isSuccess(lock)) return;
+/** The requests of a holder. `key` is the one for `?lock=`. */
+interface HeldLock extends Pick<Hold, 'name' | 'kind'> {
+  readonly key: string;
+  readonly renew: Request;
+  release(): Promise<unknown>;
+}
+
+async function useLock(
+  client: ServiceClient,
+  history: History,
+  acquired: Result,
+  { name, kind, key, ...lock }: HeldLock,
+): Promise<void> {
   const endOf = ({ sentMs, headers }: Result): number =>
     sentMs + 1_000 * (Number(headers['conclave-ttl']) || 2);
-  const hold = {
-    token: Number(lock.headers['conclave-fencing-token']),
-    fromMs: performance.now(),
-    toMs: endOf(lock),
-  };
+  const token = Number(acquired.headers['conclave-fencing-token']);
+  const hold = { name, kind, token, fromMs: performance.now(), toMs: endOf(acquired) };
   history.holds.push(hold);
-  const headers = { 'if-match': `"${lock.etag}"` };
+  history.seen.add(`${name} as ${kind}`);
   for (const pauseMs of [0, client.random.pick([10, 300, 2_600])]) {
     await pause(pauseMs);
-    if (!(await writeUnderLock(client, history, hold.token)) && performance.now() < hold.toMs)
-      history.report(2, `the holder with token ${hold.token} could not write within its TTL`);
+    if (!(await writeUnderLock(client, history, key, token)) && performance.now() < hold.toMs)
+      history.report(2, `the holder with token ${token} could not write within its TTL`);
   }
-  const renewal = await client.repeat({ method: 'POST', path: '/api/renew/app/lock', headers });
+  const renewal = await client.repeat(lock.renew);
   if (isSuccess(renewal)) hold.toMs = endOf(renewal);
   if (client.random.chance(0.2)) return;
   hold.toMs = Math.min(hold.toMs, performance.now());
-  await client.write({ method: 'DELETE', path: '/api/keys/app/lock', headers });
-  await writeUnderLock(client, history, hold.token);
-};
+  await lock.release();
+  await writeUnderLock(client, history, key, token);
+}
+
+/** The lock of the clients before release 0.7. */
+export function holdKey(key: string): Job {
+  return async (client, history) => {
+    const write = history.newWrite(key);
+    const created = await client.write(putOf(write, '?ttl=2', CREATE));
+    settle(write, created);
+    if (!isSuccess(created)) return;
+    const headers = { 'if-match': `"${created.etag}"` };
+    await useLock(client, history, created, {
+      name: key,
+      kind: 'key',
+      key,
+      renew: { method: 'POST', path: `/api/renew/${key}`, headers },
+      release: () => client.write({ method: 'DELETE', path: `/api/keys/${key}`, headers }),
+    });
+  };
+}
+
+/** Waits for a while, and then may give up with or without leaving the queue. */
+export function holdLock(name: string): Job {
+  return async (client, history) => {
+    const { random } = client;
+    const id = Array.from({ length: 24 }, () => random.below(16).toString(16)).join('');
+    const path = `/api/locks/${name}?id=${id}`;
+    const query = `&ttl=2${random.pick(['', '&wait=1', '&wait=10'])}`;
+    let result: Result;
+    do result = await client.repeat({ method: 'PUT', path: path + query, body: QUEUED_VALUE });
+    while (result.code === 'lock-held' && random.chance(0.7));
+    if (!isSuccess(result)) {
+      if ('conclave-fencing-token' in result.headers) history.report(2, 'a waiter has a token');
+      if (random.chance(0.8)) await client.repeat({ method: 'DELETE', path });
+      return;
+    }
+    const own = `${path}&token=${String(result.headers['conclave-fencing-token'])}`;
+    await useLock(client, history, result, {
+      name,
+      kind: 'queue',
+      key: `${name}/${id}`,
+      renew: { method: 'POST', path: own },
+      release: () => client.repeat({ method: 'DELETE', path: own }),
+    });
+  };
+}
 
 /** Creates, updates and deletes keys whose leases would outlast the run. */
 export const register: Job = async (client, history) => {

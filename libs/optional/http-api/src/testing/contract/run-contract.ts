@@ -36,7 +36,7 @@ export async function runContract(
 ): Promise<History> {
   const [random, history] = [new Random(seed), new History()];
   const subscribers = [new jobs.Subscriber(), new jobs.Subscriber()];
-  const { swap, readTogether, putOnce, putJson, putCarelessly, holdLock, register, list } = jobs;
+  const { swap, readTogether, putOnce, putJson, putCarelessly, register, list } = jobs;
   const mixed = [
     swap,
     readTogether,
@@ -53,9 +53,9 @@ export async function runContract(
   const following = subscribers.map(({ follow }) => [follow]);
   const everyone = [
     ...following,
-    [holdLock],
-    [holdLock],
-    [holdLock],
+    ...Array<jobs.Job[]>(3).fill([jobs.holdKey('app/lock')]),
+    ...Array<jobs.Job[]>(3).fill([jobs.holdLock('app/queue')]),
+    ...Array<jobs.Job[]>(2).fill([jobs.holdLock('app/mixed'), jobs.holdKey('app/mixed')]),
     ...Array<jobs.Job[]>(CLIENTS).fill(mixed),
   ];
 
