@@ -145,6 +145,14 @@ static int path_of(int fd, char *out) {
   return out[0] == '/';
 }
 
+/* The storage package reaches its directories through /proc/self/fd. Returns `path` or `out`. */
+static const char *by_name(const char *path, char *out) {
+  int fd, end = 0;
+  if (sscanf(path, "/proc/self/fd/%d%n", &fd, &end) != 1 || !path_of(fd, out)) return path;
+  strncat(out, path + end, PATH_MAX - 1 - strlen(out));
+  return out;
+}
+
 static int matches(const char *path) {
   if (fault_except != NULL && *fault_except != 0) {
     size_t length = strlen(path), end = strlen(fault_except);
@@ -159,7 +167,9 @@ static int wanted(const char *kind) {
 
 /* A stalled disk blocks the calling thread only. */
 static void stall(const char *path) {
-  while (stall_file != NULL && matches(path) && access(stall_file, F_OK) == 0) usleep(2000);
+  char name[PATH_MAX];
+  if (stall_file == NULL || !matches(by_name(path, name))) return;
+  while (access(stall_file, F_OK) == 0) usleep(2000);
 }
 
 static int synced_at_once(int fd) {
@@ -475,6 +485,9 @@ int openat(int directory, const char *path, int flags, ...) {
 int rename(const char *from, const char *to) {
   stall(to);
   if (!loss_on || inside) return real_rename(from, to);
+  char from_name[PATH_MAX], to_name[PATH_MAX];
+  from = by_name(from, from_name);
+  to = by_name(to, to_name);
   pthread_mutex_lock(&mutex);
   inside = 1;
   int replaces = access(to, F_OK) == 0;

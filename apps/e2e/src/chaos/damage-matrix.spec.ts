@@ -2,15 +2,35 @@
  * Damages every file of a real data directory: each is deleted, emptied or has a block overwritten, while the
  * member runs or is stopped, on one member and on all. The cases come from a listing, so they include any new file.
  *
+ * Each directory is also renamed or replaced while the members run.
+ *
  * One damaged member must recover by itself. If all are damaged, the test follows the advice of `doctor`.
  * DAMAGE_FILES is a pattern that selects the files, and ALL=1 runs every case for them.
  */
 import { createHash } from 'node:crypto';
-import { cpSync, readdirSync, rmSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { exhaustiveOnly, sampledEach } from '@conclave/testkit/exhaustive';
-import { HARMS, type Harm, damageFiles, listFileKinds } from '@conclave/testkit/file-damage';
+import {
+  DISPLACEMENTS,
+  type Displacement,
+  HARMS,
+  type Harm,
+  damageFiles,
+  digestFiles,
+  displaceDirectory,
+  listDirectories,
+  listFileKinds,
+} from '@conclave/testkit/file-damage';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
@@ -169,6 +189,58 @@ sampledEach<Case>(test, CASES.slice(0, 1), CASES.slice(1))(
     expect(failures).toEqual([]);
   },
   40 * CASE_MS_MAX,
+);
+
+/** The member writes nothing at the old name, and its own directory keeps the latest write. */
+async function displaceOnAll(name: string, how: Displacement): Promise<void> {
+  const { members, endpoints } = cluster;
+  const placesOf = (member: MemberSlot) => ({
+    directory: join(member.dataDir, name),
+    aside: `${member.dataDir}.aside`,
+    replacement: join(intact(member), name),
+  });
+  const places = members.map(placesOf);
+  await reset();
+  start(members);
+  await cluster.ready();
+  await operator.must(`conclavectl put later v --endpoints ${endpoints}`);
+  for (const one of places) displaceDirectory(one.directory, how, one);
+  await stop(members, 'SIGTERM');
+  for (const { directory, replacement } of places) {
+    if (how === 'renamed') expect(existsSync(directory)).toBe(false);
+    else expect(digestFiles(directory)).toEqual(digestFiles(replacement));
+  }
+  for (const { process } of members)
+    expect(process.output.slice(-1_500)).toContain('while it was in use');
+  if (how === 'deleted and replaced') return;
+  for (const { directory, aside } of places) {
+    rmSync(directory, { recursive: true, force: true });
+    renameSync(aside, directory);
+  }
+  start(members);
+  expect(await settle()).toBe('serves');
+  const { stdout } = await operator.shell(`conclavectl get later --endpoints ${endpoints}`);
+  expect(stdout).toContain('later');
+}
+
+sampledEach<Displacement>(
+  test,
+  ['swapped'],
+  DISPLACEMENTS.filter((how) => how !== 'swapped'),
+)(
+  'each directory is %s while running',
+  async (how) => {
+    // These hold no data, and their loss does not stop the member.
+    const names = listDirectories(intact(cluster.members[0] as MemberSlot)).filter(
+      (name) => !/\/(lock|peers|snap\b.*)$/.test(name),
+    );
+    const failures: string[] = [];
+    // A WAL that was only moved away is repaired, as `release/directory-format.spec.ts` shows.
+    for (const name of names.filter((one) => how !== 'renamed' || one !== 'member/raft'))
+      await displaceOnAll(name, how).catch((error: Error) => failures.push(`${name}: ${error}`));
+    expect(failures).toEqual([]);
+  },
+  10 * CASE_MS_MAX,
 );
 
 /** A start does not read this value. */

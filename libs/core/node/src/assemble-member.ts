@@ -14,7 +14,6 @@ import {
 import type { Sha256 } from '@conclave/snapshot';
 import { timelineSummaryOf } from '@conclave/statemachine';
 import { memberId } from '@conclave/storage';
-import { backgroundVerifier } from '@conclave/storage/inspect';
 import { PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES } from '@conclave/telemetry';
 import { surveyMembers, withSurveyRoute } from './auth/member-survey.js';
@@ -30,7 +29,7 @@ import { recoveryPage, recoveryStatus } from './monitoring/recovery-page.js';
 import type { NodeConfig } from './config/node-config.js';
 import { PeerServer } from './peers/peer-server.js';
 import type { AssembledNode, NodeAttachment, PreparedFeatures } from './node-features.js';
-import { DirectoryUpkeep } from './directory-upkeep.js';
+import { DirectoryUpkeep, ownDataVerifier } from './directory-upkeep.js';
 
 /** How long another member may take to hash its state for a corruption check. */
 const HASH_TIMEOUT_MS = 60_000;
@@ -135,7 +134,7 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network'> {
       void fetchHashes(others, { ...request, timeline, addresses }, probe).then(done);
     },
     surveyMembers: (ids, done) => void surveyMembers(context, ids).then(done),
-    verifyData: backgroundVerifier(opened.home.path),
+    verifyData: ownDataVerifier(opened.home),
     sha256,
     newBackupId: () => randomBytes(8).toString('hex'),
     newMemberId: (urls) => memberId(urls, String(Math.floor(clock.wallMs() / 1_000))),

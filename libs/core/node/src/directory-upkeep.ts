@@ -1,9 +1,12 @@
 /**
  * Maintains a running member's data directory. It converts the directory once the upgrade is finalized,
- * and stops the member if a file is lost that cannot be written again.
+ * and stops the member if a file is lost that cannot be written again, or if the directory was replaced.
  */
-import { type Engine, fatalCauseOf } from '@conclave/base';
+import { type DiskFailure, type Engine, type Verdict, fatalCauseOf } from '@conclave/base';
+import type { VerifyData } from '@conclave/member';
 import { Feature } from '@conclave/statemachine';
+import { type MemberDirectory, withDirectoryNames } from '@conclave/storage';
+import { backgroundVerifier } from '@conclave/storage/inspect';
 import { restoreIdentity } from './config/derived-identity.js';
 import type { NodeContext } from './node-context.js';
 
@@ -45,17 +48,39 @@ export class DirectoryUpkeep {
   }
 
   /** A shutdown is the last chance to write a lost file again. */
-  async stop(): Promise<void> {
-    await this.#check().catch(({ message }: Error) =>
-      this.#context.telemetry.log('error', `cannot keep the data durable: ${message}`),
+  async stop(logFailure: DiskFailure | null): Promise<void> {
+    const failure = await this.#check().then(
+      () => logFailure,
+      (error: Error) => error,
     );
+    if (failure !== null)
+      this.#context.telemetry.log('error', `cannot keep the data durable: ${failure.message}`);
   }
 
   async #check(): Promise<void> {
     const { config, opened, telemetry } = this.#context;
     const restored = await opened.home.restoreFiles(this.#engine());
-    restored.push(...(await restoreIdentity(opened.home.path, config.derivedIdentity)));
-    for (const path of restored)
+    restored.push(...(await restoreIdentity(opened.home.locked.data, config.derivedIdentity)));
+    for (const path of restored.map(withDirectoryNames))
       telemetry.log('warn', 'restored a deleted or altered file', { path, advice: ADVICE });
   }
+}
+
+/** The verifier reads by path, so its verdict counts only while the directory is in place. */
+export function ownDataVerifier(home: MemberDirectory): VerifyData {
+  const verify = backgroundVerifier(home.path);
+  return (isUrgent, done) => {
+    let isCanceled = false;
+    const report = (verdict: Verdict): void => process.nextTick(() => isCanceled || done(verdict));
+    const cancel = verify(isUrgent, (verdict) => {
+      home.checkInPlace().then(
+        () => report(verdict),
+        ({ message }: Error) => report({ type: 'unknown', message }),
+      );
+    });
+    return () => {
+      isCanceled = true;
+      cancel();
+    };
+  };
 }

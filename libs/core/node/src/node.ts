@@ -1,6 +1,6 @@
 /** Starts and stops one member. The order of the steps is described in README.md. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Tracer, hexId, requestTimeoutMs } from '@conclave/base';
+import { type DiskFailure, type Tracer, hexId, requestTimeoutMs } from '@conclave/base';
 import type { ClientEndpoints } from '@conclave/client-endpoints';
 import type { UnusableData } from '@conclave/member';
 import { whenDrained } from '@conclave/peer-links';
@@ -197,7 +197,8 @@ export class ConclaveNode {
 
   /**
    * Transfers leadership, drains calls and closes the storage. Takes less than 5 seconds. With
-   * `abandonsData`, the state is not flushed.
+   * `abandonsData`, the state is not flushed, and it rejects if the directory was replaced, because the
+   * caller would otherwise move the new one aside.
    */
   async stop({ abandonsData = false } = {}): Promise<void> {
     const { member, network, heartbeat, attachments, telemetry } = this.#parts;
@@ -224,14 +225,22 @@ export class ConclaveNode {
     const released = within(CLOSE_MS, telemetry, stillRead, (done) => member.close(done));
     const stopped = Promise.all(attachments.map(async (one) => one.stopped?.()));
     network.close('the member is stopping');
-    await new Promise<void>((done) => (abandonsData ? replica.abandon(done) : replica.stop(done)));
-    if (!abandonsData) await this.#parts.upkeep.stop();
-    if (!abandonsData) this.#context.opened.home.markStopped(replica.machine.appliedIndex);
+    if (abandonsData) await new Promise<void>((done) => replica.abandon(done));
+    else {
+      const failure = await new Promise<DiskFailure | null>((done) => replica.stop(done));
+      await this.#parts.upkeep.stop(failure);
+      if (failure === null) this.#context.opened.home.markStopped(replica.machine.appliedIndex);
+    }
     // Everything is flushed by now, so an engine that still has readers can be left open.
     if (await released) await new Promise<void>((resolve) => replica.engine.close(() => resolve()));
     await stopped;
-    await this.#context.opened.home.close();
-    this.#peers.close();
+    const { home } = this.#context.opened;
+    try {
+      if (abandonsData) await home.checkInPlace();
+    } finally {
+      await home.close();
+      this.#peers.close();
+    }
   }
 }
 

@@ -1,18 +1,24 @@
 /** Damages the files of a real data directory. A file's kind is its relative path, with N for each number. */
+import { createHash } from 'node:crypto';
 import {
   closeSync,
+  cpSync,
   openSync,
   readFileSync,
   readdirSync,
+  renameSync,
   rmSync,
   statSync,
   truncateSync,
   writeSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 export const HARMS = ['deleted', 'emptied', 'overwritten'] as const;
 export type Harm = (typeof HARMS)[number];
+
+export const DISPLACEMENTS = ['renamed', 'swapped', 'deleted and replaced'] as const;
+export type Displacement = (typeof DISPLACEMENTS)[number];
 
 const BLOCK_BYTES = 512;
 
@@ -31,6 +37,36 @@ export function listFileKinds(directory: string): string[] {
 export function damageFile(file: string, harm: Harm): void {
   const damage = { deleted: rmSync, emptied: truncateSync, overwritten: overwriteBlock }[harm];
   damage(file);
+}
+
+/** Returns the relative paths of `directory` and of the directories with files below it. */
+export function listDirectories(directory: string): string[] {
+  return [...new Set(['.', ...listFiles(directory).map(dirname)])].sort();
+}
+
+/** Moves `directory` to `aside`, or deletes it. Unless `renamed`, a copy of `replacement` takes its place. */
+export function displaceDirectory(
+  directory: string,
+  how: Displacement,
+  { aside, replacement }: { readonly aside: string; readonly replacement: string },
+): void {
+  const staged = `${aside}.staged`;
+  rmSync(aside, { recursive: true, force: true });
+  if (how !== 'renamed') cpSync(replacement, staged, { recursive: true });
+  renameSync(directory, aside);
+  if (how !== 'renamed') renameSync(staged, directory);
+  if (how === 'deleted and replaced') rmSync(aside, { recursive: true });
+}
+
+/** Returns the name and a digest of each file. */
+export function digestFiles(directory: string): string[] {
+  const digest = (file: string): string =>
+    createHash('sha256')
+      .update(readFileSync(join(directory, file)))
+      .digest('hex');
+  return listFiles(directory)
+    .sort()
+    .map((file) => `${file} ${digest(file)}`);
 }
 
 /** Damages all files of one kind. */

@@ -44,6 +44,6 @@ export class MemoryMember {
   async stop(): Promise<void> {
     this.#loop.stop();
     await new Promise<void>((resolve) => this.member.close(resolve));
-    await new Promise<void>((resolve) => this.member.replica.stop(resolve));
+    await new Promise<void>((resolve) => this.member.replica.stop(() => resolve()));
   }
 }

@@ -14,10 +14,13 @@ import {
   type Harm,
   damageFile,
   damageFiles,
+  digestFiles,
+  displaceDirectory,
   listFileKinds,
 } from '@conclave/testkit/file-damage';
 import { until } from '@conclave/testkit/until';
 import { KvService } from '@conclave/wire';
+import { ownDataVerifier } from '../directory-upkeep.js';
 import type { ConclaveNode } from '../node.js';
 import { call, start } from '../testing/core-node.js';
 
@@ -241,6 +244,24 @@ sampledEach<[string, string | null]>(
     });
     await expectAllData();
     expect(failures).toBeGreaterThan(0);
+  });
+
+  test('a member neither verifies nor abandons a directory that has replaced its own', async () => {
+    const node = await start(directory, walDir ? [`--wal-dir=${walDir}`] : []);
+    const verify = () => new Promise((done) => ownDataVerifier(node.opened.home)(true, done));
+    expect(await verify()).toEqual({ type: 'intact' });
+    const replacement = join(intact, 'data');
+    // The log checks its directory when it closes, so this is the only moment that it cannot notice.
+    const { close } = node.opened.engine;
+    let verdict: unknown;
+    jest.spyOn(node.opened.engine, 'close').mockImplementation(async (done) => {
+      displaceDirectory(dataDir, 'swapped', { aside: join(directory, 'aside'), replacement });
+      verdict = await verify();
+      close.call(node.opened.engine, done);
+    });
+    await expect(node.stop({ abandonsData: true })).rejects.toMatchObject({ code: 'replaced' });
+    expect(verdict).toMatchObject({ type: 'unknown' });
+    expect(digestFiles(dataDir)).toEqual(digestFiles(replacement));
   });
 
   test('a manifest that has lost its flushes costs no table', async () => {

@@ -4,6 +4,7 @@ import * as path from 'node:path';
 import { encodeUtf8, ConclaveError, REPLACE_MEMBER_ADVICE } from '@conclave/base';
 import {
   type DataFacts,
+  type Done,
   FORCE_RECORD,
   type OpenedMember,
   type StartupDisk,
@@ -42,7 +43,6 @@ export class DataDirectory implements StartupDisk {
   readonly #features: StartupFeatures;
   readonly #isDryRun: boolean;
   readonly #path: string;
-  readonly request: RequestFiles;
   #home: MemberDirectory | null = null;
   #mixed: MixedInspection | null = null;
 
@@ -51,7 +51,10 @@ export class DataDirectory implements StartupDisk {
     this.#features = features;
     this.#isDryRun = isDryRun;
     this.#path = path.resolve(context.config.dataDir);
-    this.request = new RequestFiles(this.#path);
+  }
+
+  get request(): RequestFiles {
+    return new RequestFiles(this.#home?.locked.data ?? this.#path);
   }
 
   get home(): MemberDirectory {
@@ -68,24 +71,25 @@ export class DataDirectory implements StartupDisk {
     read: () => this.#readFile(FORCE_RECORD)?.toString() ?? null,
     write: (text) => {
       if (text !== null) return this.home.files.replaceSync(FORCE_RECORD, encodeUtf8(text));
-      fs.rmSync(this.#inMember(FORCE_RECORD), { force: true });
-      syncDirectorySync(NODE_FS, this.#inMember(''));
+      const { member } = this.home.locked;
+      fs.rmSync(path.join(member, FORCE_RECORD), { force: true });
+      syncDirectorySync(NODE_FS, member);
     },
   };
 
-  readonly inspect: StartupDisk['inspect'] = (done) => settle(this.#inspect(), done);
+  readonly inspect: StartupDisk['inspect'] = (done) => this.#step(() => this.#inspect(), done);
   readonly read: StartupDisk['read'] = (done) =>
-    settle(readDirectory(this.#path, this.#readOptions), done);
+    this.#step(() => readDirectory(this.#path, this.#readOptions), done);
   readonly salvage: StartupDisk['salvage'] = (finish, done) =>
-    settle(salvageDirectory(this.home, this.#readOptions, finish), done);
+    this.#step(() => salvageDirectory(this.home, this.#readOptions, finish), done);
   readonly open: StartupDisk['open'] = (bootstrap, done, skipEntry = '') =>
-    settle(this.#open(bootstrap, skipEntry), done);
+    this.#step(() => this.#open(bootstrap, skipEntry), done);
   readonly unmix: StartupDisk['unmix'] = (done) =>
-    settle(this.#mixed?.recover(this.home, timestamp()) ?? Promise.resolve(), done);
+    this.#step(() => this.#mixed?.recover(this.home, timestamp()) ?? Promise.resolve(), done);
   readonly moveAside: StartupDisk['moveAside'] = (cause, done) =>
-    settle(this.#moveAside(cause), done);
+    this.#step(() => this.#moveAside(cause), done);
   readonly copyAside: StartupDisk['copyAside'] = (requestMs, done) =>
-    settle(this.#copyAside(requestMs), done);
+    this.#step(() => this.#copyAside(requestMs), done);
 
   readonly convert: StartupDisk['convert'] = (done) =>
     settle(this.#features.etcdData.convert(this.#context.config, this.#context.telemetry), done);
@@ -97,6 +101,11 @@ export class DataDirectory implements StartupDisk {
       ),
       done,
     );
+
+  /** A start can wait for hours between two steps, and each finds its files by path. */
+  #step<T>(work: () => Promise<T>, done: Done<T>): void {
+    settle(Promise.resolve(this.#home?.checkInPlace()).then(work), done);
+  }
 
   async unlock(): Promise<void> {
     await this.#home?.close();

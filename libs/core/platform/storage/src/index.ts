@@ -41,6 +41,7 @@ export {
   readMemberFilesSync,
   readRemainingFilesSync,
 } from './member/member-files.js';
+export { withDirectoryNames } from './files/pinned-directory.js';
 export { RollingFiles } from './files/rolling-files.js';
 export { loadZstd } from './rocksdb/zstd.js';
 export { FileLogDisk } from './log/file-log-disk.js';

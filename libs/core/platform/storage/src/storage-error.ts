@@ -3,10 +3,13 @@
  * `ConclaveError<StorageCode>`.
  */
 import { ConclaveError, type DiskFailure } from '@conclave/base';
+import { explainDeletion, withDirectoryNames } from './files/pinned-directory.js';
 
 export type StorageCode =
   /** Another process has locked the directory. */
   | 'locked'
+  /** A directory was renamed, unmounted or replaced while it was in use. This is no evidence of damage. */
+  | 'replaced'
   | 'read-only'
   | 'symlink'
   | 'no-directory'
@@ -29,14 +32,17 @@ export function storageError(
   message: string,
   cause?: unknown,
 ): ConclaveError<StorageCode> {
-  return new ConclaveError<StorageCode>(code, message, {}, cause);
+  return new ConclaveError<StorageCode>(code, withDirectoryNames(message), {}, cause);
 }
 
 /** Converts an error from node:fs or RocksDB to a `DiskFailure`. */
 export function diskFailure(error: unknown, doing: string): DiskFailure {
   const code = (error as { readonly code?: unknown } | null)?.code;
   const text = error instanceof Error ? error.message : String(error);
-  return { code: typeof code === 'string' ? code : 'EIO', message: `${doing}: ${text}` };
+  const message = withDirectoryNames(
+    `${doing}: ${code === 'ENOENT' ? explainDeletion(text) : text}`,
+  );
+  return { code: typeof code === 'string' ? code : 'EIO', message };
 }
 
 /** Like `diskFailure`, but returns an error to throw. */

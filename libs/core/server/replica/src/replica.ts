@@ -440,12 +440,12 @@ export class Replica implements ReplicaView {
     this.#drain();
   }
 
-  /** Fails pending requests, flushes the state and closes the log. */
-  stop(done: () => void): void {
-    if (this.#failed) return done();
+  /** Fails pending requests, flushes the state and closes the log. `done` receives the log's failure. */
+  stop(done: Parameters<ReplicaContext['log']['close']>[0]): void {
+    if (this.#failed) return done(null);
     assert(!this.#stopped, 'stop: once');
     this.#halt();
-    this.#storage.writer.drain(() => this.#context.log.close(() => done()));
+    this.#storage.writer.drain(() => this.#context.log.close(done));
   }
 
   /** Closes the log without flushing the state. Unlike `stop`, it also works if the disk was reverted. */

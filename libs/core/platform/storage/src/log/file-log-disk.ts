@@ -45,6 +45,7 @@ export class FileLogDisk implements LogDisk {
   readonly #system: FileSystem;
   readonly #copies: CopyDetector;
   readonly #lost: LostFiles;
+  readonly #checkOwner: () => Promise<void>;
   readonly #uncached = new UncachedReader();
   readonly #fds = new Map<string, number>();
   /** Files with a write in flight. */
@@ -59,8 +60,18 @@ export class FileLogDisk implements LogDisk {
   #closing: DiskDone | null = null;
   #closed = false;
 
-  /** The directory must exist. Tests pass `system` to inject faults. */
-  constructor(directory: string, system: FileSystem = NODE_FS, copies = NO_COPY_DETECTOR) {
+  /**
+   * The directory must exist. Tests pass `system` to inject faults. `checkOwner` rejects if the data
+   * directory was replaced. The files in a `--wal-dir` may then belong to the new one, so none is created
+   * or deleted.
+   */
+  constructor(
+    directory: string,
+    system: FileSystem = NODE_FS,
+    copies = NO_COPY_DETECTOR,
+    checkOwner = (): Promise<void> => Promise.resolve(),
+  ) {
+    this.#checkOwner = checkOwner;
     this.#copies = copies;
     this.paths = new LogPaths(system, directory);
     this.#lost = new LostFiles(this.paths);
@@ -109,7 +120,7 @@ export class FileLogDisk implements LogDisk {
       } finally {
         this.#system.closeSync(fd);
       }
-      syncDirectorySync(this.#system, this.paths.directory);
+      syncDirectorySync(this.#system, this.paths.pinned.path);
     });
   }
 
@@ -127,7 +138,7 @@ export class FileLogDisk implements LogDisk {
     this.#sync(`remove ${name}`, () => {
       this.#forgetSync(name);
       this.#system.unlinkSync(this.paths.of(name));
-      syncDirectorySync(this.#system, this.paths.directory);
+      syncDirectorySync(this.#system, this.paths.pinned.path);
     });
   }
 
@@ -140,7 +151,7 @@ export class FileLogDisk implements LogDisk {
         if (error === null) this.#fds.set(name, fd);
         opened(error);
       });
-    this.paths.use(open, (error) => {
+    const fill = (error: unknown): void => {
       if (error !== null) return end(error);
       this.#fill(name, 0, bytes, (fillError) => {
         this.#filling.delete(name);
@@ -150,12 +161,13 @@ export class FileLogDisk implements LogDisk {
           if (syncError !== null) end(syncError);
           else
             this.paths.use(
-              (synced) => syncDirectory(this.#system, this.paths.directory, synced),
+              (synced) => syncDirectory(this.#system, this.paths.pinned.path, synced),
               end,
             );
         });
       });
-    });
+    };
+    this.#checked(() => this.paths.use(open, fill), end);
   }
 
   expedite(name: string): void {
@@ -218,7 +230,16 @@ export class FileLogDisk implements LogDisk {
   }
 
   findLost(done: (failure: DiskFailure | null, names: readonly string[]) => void): void {
-    this.#inspect('replace the lost WAL files', () => this.#lost.find(), [], done);
+    const find = (): Promise<string[]> => this.#checkOwner().then(() => this.#lost.find());
+    this.#inspect('check the WAL files', find, [], done);
+  }
+
+  /** Calls `change`, which creates or deletes a file, unless the data directory was replaced. */
+  #checked(change: () => void, failed: (error: unknown) => void): void {
+    this.#checkOwner().then(
+      () => process.nextTick(change),
+      (error: unknown) => process.nextTick(failed, error),
+    );
   }
 
   /** Runs `work` while no path changes. Its failure is not permanent. */
@@ -240,7 +261,8 @@ export class FileLogDisk implements LogDisk {
     this.#lost.forget(name);
     const end = this.#begin(`remove ${name}`, done);
     if (end === null) return;
-    this.#copies.whenIdle(() => this.paths.use((removed) => this.#remove(name, removed), end));
+    const remove = (removed: (error: unknown) => void): void => this.#remove(name, removed);
+    this.#checked(() => this.#copies.whenIdle(() => this.paths.use(remove, end)), end);
   }
 
   copyNumber(): number {
@@ -252,7 +274,7 @@ export class FileLogDisk implements LogDisk {
       if (error !== null && (error as NodeJS.ErrnoException).code !== 'ENOENT') return end(error);
       const fd = this.#fds.get(name);
       this.#fds.delete(name);
-      const sync = (): void => syncDirectory(this.#system, this.paths.directory, end);
+      const sync = (): void => syncDirectory(this.#system, this.paths.pinned.path, end);
       if (fd === undefined) sync();
       else this.#system.close(fd, (closeError) => (closeError ? end(closeError) : sync()));
     };
@@ -290,6 +312,7 @@ export class FileLogDisk implements LogDisk {
       }
     }
     this.#fds.clear();
+    this.paths.release();
     done(failure);
   }
 

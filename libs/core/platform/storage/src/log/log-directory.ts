@@ -127,9 +127,13 @@ export function moveLog(directory: string, target: string): void {
   syncDirectorySync(NODE_FS, directory);
 }
 
+export function isLogFile(name: string): boolean {
+  return LOG_FILE.test(name);
+}
+
 export function holdsLog(directory: string): boolean {
   try {
-    return fs.readdirSync(directory).some((name) => LOG_FILE.test(name));
+    return fs.readdirSync(directory).some(isLogFile);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ENOTDIR') return false;

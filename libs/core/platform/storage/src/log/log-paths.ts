@@ -4,12 +4,15 @@
  *
  * Each rename is atomic, and every mixture of old and new names is readable, so the renames may reach
  * the disk in any order.
+ *
+ * The paths of files follow the directory if another program renames it.
  */
 import * as path from 'node:path';
 import { promisify } from 'node:util';
 import { assert } from '@conclave/base';
 import { segmentSequence } from '@conclave/log';
 import { type FileSystem, syncDirectory } from '../files/file-system.js';
+import { PinnedDirectory } from '../files/pinned-directory.js';
 
 const LEGACY_EXTENSION = '.log';
 /** A mount point cannot be renamed, nor can a directory in a lower layer of overlayfs. */
@@ -39,6 +42,7 @@ type Done = (error: unknown) => void;
 export class LogPaths {
   readonly #system: FileSystem;
   #directory: string;
+  #pinned: PinnedDirectory | null = null;
   /** The files at the last listing. Null before the first. */
   #files: Map<string, string> | null = null;
   /** The extension of new segments. */
@@ -57,8 +61,24 @@ export class LogPaths {
     return this.#directory;
   }
 
+  /** Opened on first use. */
+  get pinned(): PinnedDirectory {
+    return (this.#pinned ??= new PinnedDirectory(this.#directory));
+  }
+
+  /** Continues in the directory that has the name now. */
+  pinAgain(): void {
+    const previous = this.#pinned;
+    this.#pinned = new PinnedDirectory(this.#directory);
+    previous?.release();
+  }
+
+  release(): void {
+    this.#pinned?.release();
+  }
+
   list(): string[] {
-    this.#files = listLogFiles(this.#system, this.#directory);
+    this.#files = listLogFiles(this.#system, this.pinned.path);
     if ([...this.#files.values()].some((file) => segmentSequence(file) !== null))
       this.#extension = '';
     return [...this.#files.keys()];
@@ -66,9 +86,9 @@ export class LogPaths {
 
   of(name: string): string {
     assert(/^[\w.-]+$/.test(name) && !name.startsWith('.'), 'a plain file name');
-    if (segmentSequence(name) === null) return path.join(this.#directory, name);
+    if (segmentSequence(name) === null) return path.join(this.pinned.path, name);
     if (this.#files === null) this.list();
-    return path.join(this.#directory, this.#files?.get(name) ?? name + this.#extension);
+    return path.join(this.pinned.path, this.#files?.get(name) ?? name + this.#extension);
   }
 
   /** Runs an asynchronous step, during which no path changes. */
@@ -97,8 +117,9 @@ export class LogPaths {
 
   async #renameSegments(): Promise<void> {
     const system = this.#system;
-    const at = (file: string): string => path.join(this.#directory, file);
-    const files = await promisify(system.readdir)(this.#directory);
+    const directory = this.pinned.path;
+    const at = (file: string): string => path.join(directory, file);
+    const files = await promisify(system.readdir)(directory);
     const legacy = files.filter((file) => nameOf(file) !== file);
     const remaining = new Map(
       legacy.filter((file) => !files.includes(nameOf(file))).map((file) => [nameOf(file), file]),
@@ -110,10 +131,11 @@ export class LogPaths {
       else await promisify(system.unlink)(at(file));
       remaining.delete(nameOf(file));
     }
-    if (legacy.length > 0) await promisify(syncDirectory)(system, this.#directory);
+    if (legacy.length > 0) await promisify(syncDirectory)(system, directory);
   }
 
   async #move(directory: string): Promise<void> {
+    await this.pinned.check();
     try {
       await promisify(this.#system.rename)(this.#directory, directory);
     } catch (error) {
@@ -121,6 +143,7 @@ export class LogPaths {
       throw error;
     }
     this.#directory = directory;
+    this.pinAgain();
     await promisify(syncDirectory)(this.#system, path.dirname(directory));
   }
 }

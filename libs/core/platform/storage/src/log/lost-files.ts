@@ -7,6 +7,7 @@ import * as path from 'node:path';
 import { promisify } from 'node:util';
 import { syncDirectoryLater } from '../files/file-system.js';
 import { DIRECTORY_MODE } from '../files/make-directory.js';
+import { isLogFile } from './log-directory.js';
 import type { LogPaths } from './log-paths.js';
 
 interface OpenFile {
@@ -24,7 +25,7 @@ export class LostFiles {
   }
 
   watch(name: string, fd: number, bytes: number): void {
-    this.#device ??= fs.statSync(this.#paths.directory).dev;
+    this.#device ??= fs.statSync(this.#paths.pinned.path).dev;
     this.#files.set(name, { fd, bytes });
   }
 
@@ -37,26 +38,36 @@ export class LostFiles {
     this.#files.delete(name);
   }
 
-  /** Rejects if files are lost and cannot be replaced. */
+  /** Rejects if files are lost and cannot be replaced, or if another directory has replaced this one. */
   async find(): Promise<string[]> {
+    if (await this.#paths.pinned.isDisplaced()) await this.#replaceDirectory();
     const lost: [string, OpenFile][] = [];
     for (const [name, file] of this.#files) {
       if (await isLost(this.#paths.of(name), file)) lost.push([name, file]);
     }
-    if (lost.length > 0) await this.#ensureDirectory();
     return lost.filter(([name, file]) => this.#files.get(name) === file).map(([name]) => name);
   }
 
-  /** A log that continued under an empty mount point would be hidden when the volume returns. */
-  async #ensureDirectory(): Promise<void> {
-    const { directory } = this.#paths;
+  /** Continues in an empty directory, unless another log has the name or a mount point was uncovered. */
+  async #replaceDirectory(): Promise<void> {
+    const { directory, pinned } = this.#paths;
     const found = await fs.promises.stat(directory).catch(() => null);
+    if (found !== null && ((await hasLogFiles(directory)) || (await hasLogFiles(pinned.path))))
+      throw pinned.displacedError();
     const { dev } = found ?? (await fs.promises.stat(path.dirname(directory)));
+    // A log that continued under an empty mount point would be hidden when the volume returns.
     if (dev !== this.#device) throw new Error(`the volume of ${directory} is no longer mounted`);
-    if (found !== null) return;
-    await fs.promises.mkdir(directory, { mode: DIRECTORY_MODE });
+    if (found === null) await fs.promises.mkdir(directory, { mode: DIRECTORY_MODE });
     await syncDirectoryLater(path.dirname(directory));
+    this.#paths.pinAgain();
   }
+}
+
+async function hasLogFiles(directory: string): Promise<boolean> {
+  const names = await fs.promises.readdir(directory).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
+  });
+  return names?.some(isLogFile) ?? false;
 }
 
 async function isLost(file: string, { fd, bytes }: OpenFile): Promise<boolean> {

@@ -4,42 +4,90 @@
  * Node.js has no file locks, so `member/lock` is an empty RocksDB database whose LOCK file serves
  * as one. It is taken before anything else is read or written, and the OS releases it when the
  * process exits. The state's own lock cannot be used, because the state is replaced at runtime.
+ *
+ * The lock belongs to the directory, not to its name. The holder writes only below `data` and `member`, which
+ * follow the directory if it is renamed, and stops once `check` fails.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { promisify } from 'node:util';
 import type { ConclaveError } from '@conclave/base';
 import { type StorageCode, storageError } from '../storage-error.js';
 import { makeDirectory } from '../files/make-directory.js';
+import { PinnedDirectory, replacedError } from '../files/pinned-directory.js';
 import { type RocksDatabase, isLockError, openRocks } from '../rocksdb/binding.js';
 
 const LOCK_DIRECTORY = 'lock';
 
-export class DirectoryLock {
-  readonly #database: RocksDatabase;
+type Pinned = readonly [data: PinnedDirectory, member: PinnedDirectory, lock: PinnedDirectory];
 
-  private constructor(database: RocksDatabase) {
+export class DirectoryLock {
+  readonly data: PinnedDirectory;
+  readonly member: PinnedDirectory;
+  readonly #directory: PinnedDirectory;
+  readonly #database: RocksDatabase;
+  /** The descriptor of the LOCK file. Closing it would release the lock. */
+  #fd: number | null;
+
+  private constructor(pinned: readonly PinnedDirectory[], database: RocksDatabase) {
+    [this.data, this.member, this.#directory] = pinned as Pinned;
     this.#database = database;
+    this.#fd = fs.openSync(path.join(this.#directory.path, 'LOCK'), 'r');
   }
 
   /** Locks the `member` directory. Throws `locked`, `read-only`, `missing-library` or `disk`. */
   static async take(member: string): Promise<DirectoryLock> {
-    const directory = path.join(member, LOCK_DIRECTORY);
+    const pinned: PinnedDirectory[] = [];
+    let directory = '';
     let database: RocksDatabase;
     try {
-      makeDirectory(directory);
+      makeDirectory(path.join(member, LOCK_DIRECTORY));
+      for (const name of [path.dirname(member), path.basename(member), LOCK_DIRECTORY]) {
+        const next = new PinnedDirectory(path.join(directory, name));
+        pinned.push(next);
+        directory = next.path;
+      }
       database = await openOrRecreate(member, directory);
     } catch (error) {
-      throw lockError(error, member);
+      const failure = lockError(error, member);
+      for (const one of pinned) one.release();
+      throw failure;
     }
     // RocksDB retains up to 1,000 old info logs. Only the lock holder may delete them.
     for (const name of fs.readdirSync(directory)) {
       if (name.startsWith('LOG.old')) fs.rmSync(path.join(directory, name), { force: true });
     }
-    return new DirectoryLock(database);
+    return new DirectoryLock(pinned, database);
+  }
+
+  /** Throws `replaced` unless the name of the data directory still refers to the locked files. */
+  async check(): Promise<void> {
+    await this.data.check();
+    await this.member.check();
+    if (!(await this.#isFileReplaced().catch(() => false))) return;
+    throw replacedError(`the content of directory ${this.member.name} was replaced`);
+  }
+
+  /** For start-up. It omits the LOCK file. */
+  checkSync(): void {
+    this.data.checkSync();
+    this.member.checkSync();
+  }
+
+  /** `rsync` and `tar` replace files and keep their directories. A file that was only deleted is harmless. */
+  async #isFileReplaced(): Promise<boolean> {
+    const named = await fs.promises.stat(path.join(this.member.path, LOCK_DIRECTORY, 'LOCK'));
+    if (this.#fd === null) return false;
+    // Some file systems have no stable inode numbers, and others no link counts.
+    const own = await promisify(fs.fstat)(this.#fd);
+    return own.nlink === 0 && own.ino !== named.ino;
   }
 
   async release(): Promise<void> {
     await this.#database.close();
+    if (this.#fd !== null) fs.closeSync(this.#fd);
+    this.#fd = null;
+    for (const one of [this.#directory, this.member, this.data]) one.release();
   }
 }
 

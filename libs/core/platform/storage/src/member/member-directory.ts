@@ -33,7 +33,7 @@ import {
 } from '@conclave/base';
 import { DirectoryLock } from './directory-lock.js';
 import { createEtcdGuard } from './etcd-guard.js';
-import { settle, storageError } from '../storage-error.js';
+import { diskError, settle, storageError } from '../storage-error.js';
 import { type CopyDetector, NO_COPY_DETECTOR } from '../files/copy-detector.js';
 import { FileBlobStore } from '../files/file-blob-store.js';
 import { FileLogDisk } from '../log/file-log-disk.js';
@@ -47,6 +47,7 @@ import {
   defaultLogDirectory,
   recordedLogDirectory,
 } from '../log/log-directory.js';
+import { withDirectoryNames } from '../files/pinned-directory.js';
 import { DIRECTORY_MODE, makeDataDirectory } from '../files/make-directory.js';
 import { type Identity, encodeCurrent, encodeIdentity } from './member-files.js';
 import { RESTORING, checkDataDirectory, readMemberLayout } from './member-layout.js';
@@ -60,8 +61,11 @@ import { renameDurably } from '../files/durable-file.js';
 const NUMBERED = /^(state|incoming|checkpoint)-([1-9]\d{0,14})$/;
 
 export class MemberDirectory implements DataDirectory {
-  /** The absolute path of the data directory. */
+  /** The absolute path of the data directory. Another directory may take its place, so write to `locked`. */
   readonly path: string;
+  /** Paths that follow the data directory and `member` if they are renamed. They are valid until `close`. */
+  readonly locked: { readonly data: string; readonly member: string };
+  /** For messages, and for the steps of start-up, which follow a check. */
   readonly #member: string;
   readonly #lock: DirectoryLock;
   /** The small files in `member`. */
@@ -104,7 +108,8 @@ export class MemberDirectory implements DataDirectory {
     this.path = directory;
     this.#member = member;
     this.#lock = lock;
-    this.files = new FileBlobStore(member);
+    this.locked = { data: lock.data.path, member: lock.member.path };
+    this.files = new FileBlobStore(this.locked.member);
     this.#walDirFlag = walDirFlag;
     this.#logDirectory = walDirFlag ?? defaultLogDirectory(member);
   }
@@ -142,8 +147,18 @@ export class MemberDirectory implements DataDirectory {
     return home;
   }
 
+  /** Throws `replaced` if `path` no longer refers to the locked directory. The member must then stop. */
+  checkInPlace(): Promise<void> {
+    return this.#lock.check();
+  }
+
+  checkInPlaceSync(): void {
+    this.#lock.checkSync();
+  }
+
   /** Reads the identity, and removes the files that the member no longer uses. */
   load(): void {
+    this.checkInPlaceSync();
     const layout = readMemberLayout(this.path, this.#walDirFlag);
     if (layout === null) {
       if (this.#walDirFlag !== null) this.warnings.push(...makeDataDirectory(this.#walDirFlag));
@@ -162,6 +177,7 @@ export class MemberDirectory implements DataDirectory {
 
   /** Replaces the record of the log's place, which may be damaged. Call this before `load`. */
   useLogDirectory(directory: string): void {
+    this.checkInPlaceSync();
     this.#logDirectory = directory;
     this.#recordLogDirectory();
   }
@@ -188,12 +204,12 @@ export class MemberDirectory implements DataDirectory {
 
   /** The small files in `member/peers`. */
   get peerFiles(): FileBlobStore {
-    return (this.#peerFiles ??= new FileBlobStore(path.join(this.#member, 'peers')));
+    return (this.#peerFiles ??= new FileBlobStore(path.join(this.locked.member, 'peers')));
   }
 
   /**
    * Writes the small files again that were deleted or altered, and returns their paths. Rejects if that
-   * fails, or if a file of the state is lost. The log checks its own files.
+   * fails, if a file of the state is lost, or if the directory was replaced. The log checks its own files.
    */
   async restoreFiles(engine: Engine): Promise<string[]> {
     assert(engine instanceof RocksEngine, 'the engine was opened by this directory');
@@ -202,13 +218,15 @@ export class MemberDirectory implements DataDirectory {
     const checked = new Promise<[DiskFailure | null, readonly string[]]>((resolve) =>
       engine.checkFiles(mayRead, (...result) => resolve(result)),
     );
-    return this.#inOrder(async () => {
+    const paths = await this.#inOrder(async () => {
       const [failure, restored] = await checked;
+      await this.checkInPlace();
       if (failure !== null) throw new ConclaveError(failure.code, failure.message);
       if (!mayRead || this.#copies.isCopying) return [...restored];
       const own = await this.files.restore(this.#neededFiles);
       return [...restored, ...own, ...(await this.peerFiles.restore())];
     });
+    return paths.map(withDirectoryNames);
   }
 
   /** Reads the files for `restoreFiles`. Call this before the member starts to write them. */
@@ -218,7 +236,9 @@ export class MemberDirectory implements DataDirectory {
   }
 
   #inOrder<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#upkeep.then(work);
+    const result = this.#upkeep.then(work).catch((error: unknown) => {
+      throw diskError(error, `update ${this.path}`);
+    });
     this.#upkeep = result.catch(() => undefined);
     return result;
   }
@@ -227,20 +247,21 @@ export class MemberDirectory implements DataDirectory {
     assert(this.#identity !== null, 'the member is bootstrapped');
     const identity = encodeIdentity(this.#identity, DirectoryFormat.CURRENT);
     const { paths } = this.logDisk;
-    const at = (name: string): string => path.join(this.#member, name);
+    const at = (name: string): string => path.join(this.locked.member, name);
     await new Promise<void>((idle) => this.#copies.whenIdle(idle));
+    await this.checkInPlace();
     if (!(await fs.promises.readFile(at('identity'))).equals(identity)) {
       const failure = await new Promise<DiskFailure | null>((done) =>
         this.files.replace('identity', identity, done),
       );
       if (failure !== null) throw storageError('disk', failure.message);
     }
-    const isMovable =
-      this.#walDirFlag === null && paths.directory === at(LEGACY_LOG_NAMES.directory);
+    const legacy = path.join(this.#member, LEGACY_LOG_NAMES.directory);
+    const isMovable = this.#walDirFlag === null && paths.directory === legacy;
     await paths
-      .rename(isMovable ? at(LOG_NAMES.directory) : paths.directory)
+      .rename(isMovable ? path.join(this.#member, LOG_NAMES.directory) : paths.directory)
       .finally(() => (this.#logDirectory = paths.directory));
-    const pathFile = logPathFile(this.#member);
+    const pathFile = logPathFile(this.locked.member);
     if (pathFile === LOG_NAMES.pathFile || !fs.existsSync(at(pathFile))) return;
     await renameDurably(at(pathFile), at(LOG_NAMES.pathFile));
     this.#neededFiles = [...this.#neededFiles.slice(0, -1), LOG_NAMES.pathFile];
@@ -254,8 +275,10 @@ export class MemberDirectory implements DataDirectory {
 
   /** Call this after the log has been closed cleanly. The mark is optional, so errors are ignored. */
   markStopped(commitIndex: number): void {
+    const file = path.join(this.locked.member, `${STOP_MARK}-${commitIndex}`);
     try {
-      fs.writeFileSync(path.join(this.#member, `${STOP_MARK}-${commitIndex}`), '', { mode: 0o600 });
+      this.checkInPlaceSync();
+      fs.writeFileSync(file, '', { mode: 0o600 });
     } catch {
       // The disk may be full.
     }
@@ -281,8 +304,10 @@ export class MemberDirectory implements DataDirectory {
 
   /** A restore closes the log that it creates, and the member then opens it again. */
   get logDisk(): FileLogDisk {
-    if (this.#disk === null || this.#disk.isClosed)
-      this.#disk = new FileLogDisk(this.#logDirectory, NODE_FS, this.#copies);
+    if (this.#disk === null || this.#disk.isClosed) {
+      const checkOwner = (): Promise<void> => this.checkInPlace();
+      this.#disk = new FileLogDisk(this.#logDirectory, NODE_FS, this.#copies, checkOwner);
+    }
     return this.#disk;
   }
 
@@ -292,6 +317,7 @@ export class MemberDirectory implements DataDirectory {
    */
   beginBootstrapSync(): void {
     assert(this.#identity === null, 'a member is bootstrapped once');
+    this.checkInPlaceSync();
     this.files.replaceSync('birth', new Uint8Array(0));
     for (const name of fs.readdirSync(this.#member)) {
       if (name === 'birth' || name === 'lock' || name === 'join') continue;
@@ -310,6 +336,7 @@ export class MemberDirectory implements DataDirectory {
 
   /** Completes bootstrap by writing the identity. */
   finishBootstrapSync(identity: Identity, current: CurrentState): void {
+    this.checkInPlaceSync();
     assert(fs.existsSync(path.join(this.#member, 'birth')), 'bootstrap has started');
     this.files.replaceSync('current', encodeCurrent(current));
     this.files.replaceSync('identity', encodeIdentity(identity));
@@ -335,7 +362,7 @@ export class MemberDirectory implements DataDirectory {
     stateNumber: number,
     done: (failure: DiskFailure | null, files: IncomingFiles | null) => void,
   ): void {
-    const directory = path.join(this.#member, `incoming-${stateNumber}`);
+    const directory = path.join(this.locked.member, `incoming-${stateNumber}`);
     const opened = IncomingDirectory.open(directory, this.#state(stateNumber), this.#stateOptions);
     settle(opened, `open ${directory}`, done);
   }
@@ -346,7 +373,7 @@ export class MemberDirectory implements DataDirectory {
     done: (failure: DiskFailure | null, checkpoint: Checkpoint | null) => void,
   ): void {
     assert(engine instanceof RocksEngine, 'the engine was opened by this directory');
-    const directory = path.join(this.#member, `checkpoint-${++this.#checkpointNumber}`);
+    const directory = path.join(this.locked.member, `checkpoint-${++this.#checkpointNumber}`);
     const created = createCheckpoint(engine, directory, inspect, (removal) => {
       this.#removals = this.#removals.then(() => removal);
     });
@@ -386,7 +413,7 @@ export class MemberDirectory implements DataDirectory {
 
   #state(stateNumber: number): string {
     assert(Number.isSafeInteger(stateNumber) && stateNumber >= 1, 'a state number');
-    return path.join(this.#member, `state-${stateNumber}`);
+    return path.join(this.locked.member, `state-${stateNumber}`);
   }
 
   /**

@@ -5,6 +5,7 @@ import { ConclaveError, isDamage } from '@conclave/base';
 import { storageError } from '../storage-error.js';
 import type { CopyDetector } from '../files/copy-detector.js';
 import { makeDirectory } from '../files/make-directory.js';
+import { PinnedDirectory, withDirectoryNames } from '../files/pinned-directory.js';
 import { type RocksDatabase, type RocksOptions, isLockError, openRocks } from './binding.js';
 import { checkBlobFiles } from './blob-files.js';
 import { FORMAT_FILE, hasCurrentFormat, writeCurrentFormat } from './state-format.js';
@@ -50,6 +51,15 @@ export function rocksOptions(options: StateOptions): RocksOptions {
   };
 }
 
+/** Creates the directory if necessary. */
+export async function pinStateDirectory(directory: string): Promise<PinnedDirectory> {
+  await fs.promises.mkdir(directory, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
+    // Only start-up and offline commands can lack a parent directory.
+    if (error.code !== 'EEXIST') makeDirectory(directory);
+  });
+  return new PinnedDirectory(directory);
+}
+
 /** See `RocksEngine.open`. */
 export async function openStateDatabase(
   directory: string,
@@ -87,7 +97,7 @@ async function openAndRepair(
       ? (repairCurrentFile(directory) ?? repairTornManifest(directory))
       : null;
     if (message === null) throw error;
-    onRepair(message);
+    onRepair(withDirectoryNames(message));
     return open();
   }
 }
@@ -100,11 +110,7 @@ async function prepareDirectory(
   directory: string,
   { mustExist = false }: StateOptions,
 ): Promise<{ isCurrentFormat: boolean; isNew: boolean }> {
-  const { readdir, rm, mkdir } = fs.promises;
-  await mkdir(directory, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
-    // Only start-up and offline commands can lack a parent directory.
-    if (error.code !== 'EEXIST') makeDirectory(directory);
-  });
+  const { readdir, rm } = fs.promises;
   const names = await readdir(directory);
   const isNew = !mustExist && !names.some((name) => DATABASE_FILE.test(name));
   if (isNew && !names.includes(FORMAT_FILE)) await writeCurrentFormat(directory);

@@ -27,6 +27,7 @@ import {
   compareBytes,
 } from '@conclave/base';
 import { type CopyDetector, NO_COPY_DETECTOR } from '../files/copy-detector.js';
+import { type PinnedDirectory, withDirectoryNames } from '../files/pinned-directory.js';
 import { diskFailure, storageError } from '../storage-error.js';
 import { BatchWriter, undoPartialBatch } from './batch-writer.js';
 import { type RocksDatabase, multiGet } from './binding.js';
@@ -41,6 +42,7 @@ import {
   memtableBytes,
   openError,
   openStateDatabase,
+  pinStateDirectory,
   rocksOptions,
 } from './open-database.js';
 import { type RowCursor, RowReader } from './row-reader.js';
@@ -65,6 +67,7 @@ interface HeldSnapshot {
 
 export class RocksEngine implements Engine {
   readonly #database: RocksDatabase;
+  readonly #pinned: PinnedDirectory;
   readonly #directory: string;
   readonly #reads = new BoundedQueue<() => void>(WAITING_MAX);
   readonly #urgent = new BoundedQueue<() => void>(16);
@@ -98,12 +101,14 @@ export class RocksEngine implements Engine {
 
   private constructor(
     database: RocksDatabase,
-    directory: string,
+    pinned: PinnedDirectory,
     compression: Compression,
     savings: CompressionSavings,
     copies: CopyDetector,
   ) {
+    const directory = pinned.path;
     this.#database = database;
+    this.#pinned = pinned;
     this.#directory = directory;
     this.#compression = compression;
     this.#sizes = new TableSizes(database);
@@ -126,13 +131,30 @@ export class RocksEngine implements Engine {
     onRepair: (what: string) => void = () => {},
     options: StateOptions = {},
   ): Promise<RocksEngine> {
+    const pinned = await pinStateDirectory(directory);
+    try {
+      return await RocksEngine.#open(pinned, onRepair, options);
+    } catch (thrown) {
+      const error = thrown as Error;
+      error.message = withDirectoryNames(error.message);
+      pinned.release();
+      throw error;
+    }
+  }
+
+  static async #open(
+    pinned: PinnedDirectory,
+    onRepair: (what: string) => void,
+    options: StateOptions,
+  ): Promise<RocksEngine> {
+    const directory = pinned.path;
     const { database, isCurrentFormat } = await openStateDatabase(directory, onRepair, options);
     try {
       const reader = new RowReader(database, directory);
       await undoPartialBatch(database, reader);
       const savings = await CompressionSavings.load(reader);
       const { copies = NO_COPY_DETECTOR } = options;
-      const engine = new RocksEngine(database, directory, new Compression(), savings, copies);
+      const engine = new RocksEngine(database, pinned, new Compression(), savings, copies);
       engine.#isCurrentFormat = isCurrentFormat;
       engine.#memtableBytes = memtableBytes(options);
       await Promise.all([engine.#sizes.measure(), engine.#files.checkMetadata()]);
@@ -236,6 +258,7 @@ export class RocksEngine implements Engine {
 
   flush(done: DiskDone): void {
     const flush = async (): Promise<void> => {
+      await this.#pinned.check();
       await this.#flush();
       this.#collector
         .collectIfNeeded()
@@ -262,7 +285,8 @@ export class RocksEngine implements Engine {
   ): void {
     let restored: string[] = [];
     const check = async (): Promise<void> => {
-      if (mayRead) restored = await this.#files.checkMetadata();
+      await this.#pinned.check();
+      if (mayRead) restored = (await this.#files.checkMetadata()).map(withDirectoryNames);
       await this.#files.checkData();
     };
     this.#run(this.#urgent, 'check the files', check, (failure) => done(failure, restored));
@@ -439,17 +463,24 @@ export class RocksEngine implements Engine {
     this.#running = Number.MAX_SAFE_INTEGER;
     // RocksDB would wait for open iterators.
     for (const { cursor } of this.#held) cursor?.close(() => undefined);
-    const closed = this.#keeper.stop().then(() => this.#database.close());
+    const closed = this.#keeper
+      .stop()
+      .then(() => this.#database.close())
+      .then(() => this.#pinned.release());
     Promise.all([closed, this.#compression.close()]).then(
       () => process.nextTick(done, this.#failure),
-      (error: unknown) => process.nextTick(done, diskFailure(error, `close ${this.#directory}`)),
+      (error: unknown) => process.nextTick(done, diskFailure(error, `close ${this.#pinned.name}`)),
     );
   }
 
   /** Fails the engine once the first error is classified. No write or flush starts meanwhile. */
   async #diagnose(error: unknown, doing: string, repeat?: StateCheck): Promise<DiskFailure> {
     const state = { database: this.#database, directory: this.#directory };
-    const failure = await (this.#diagnosis ??= diagnose(error, doing, state, repeat));
+    const failure = await (this.#diagnosis ??= this.#pinned.check().then(
+      () => diagnose(error, doing, state, repeat),
+      // The files that a replacement has deleted are no damage of the new ones.
+      (replaced: unknown) => diskFailure(replaced, doing),
+    ));
     this.#fail(failure);
     return failure;
   }

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatBytes } from '@conclave/base';
 import type { Member } from '@conclave/member';
-import type { NodeConfig } from '@conclave/node';
+import type { AssembledNode, NodeConfig } from '@conclave/node';
 import {
   type JobInput,
   type JobName,
@@ -26,13 +26,15 @@ export class ArchiveJobs {
   readonly member: Member;
   readonly verifications: VerificationStatus;
   readonly #config: NodeConfig;
+  readonly #home: AssembledNode['opened']['home'];
   readonly #guard: MemoryGuard;
   readonly #stopped = new AbortController();
   /** Settles when the last job has ended. */
   #queue: Promise<unknown>;
   #verification: AbortController | null = null;
 
-  constructor(config: NodeConfig, member: Member, verifications: VerificationStatus) {
+  constructor({ config, member, opened }: AssembledNode, verifications: VerificationStatus) {
+    this.#home = opened.home;
     this.#config = config;
     this.member = member;
     this.verifications = verifications;
@@ -59,6 +61,7 @@ export class ArchiveJobs {
     else this.#verification?.abort();
     const result: Promise<JobOutcome<Name>> = this.#queue.then(
       async (): Promise<JobOutcome<Name>> => {
+        await this.#home.checkInPlace();
         await this.#requireDiskSpace();
         await mkdir(this.directory, { recursive: true, mode: 0o700 });
         const scratch = await mkdtemp(join(this.directory, 'restore-'));

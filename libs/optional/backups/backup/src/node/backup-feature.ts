@@ -84,10 +84,8 @@ function attachScheduledBackups({
 /** An upload holds several copies of its object. */
 const SMALL_OBJECT_BYTES = 2 ** 20;
 
-function attachContinuousBackup(
-  { config, telemetry: probe, member }: AssembledNode,
-  store: SealedStore,
-): BackupAttachment {
+function attachContinuousBackup(node: AssembledNode, store: SealedStore): BackupAttachment {
+  const { config, telemetry: probe, member } = node;
   const { replica } = member;
   const uploader = attachUploader(member, store, {
     ...ARCHIVE_DEFAULTS,
@@ -103,7 +101,7 @@ function attachContinuousBackup(
     verifyMs,
     probe,
   );
-  const jobs = new ArchiveJobs(config, member, status);
+  const jobs = new ArchiveJobs(node, status);
   const appliedIndex = (): number => replica.machine.appliedIndex;
   void new KeyCheck(config.backupKeyFile, { store, probe, appliedIndex }).follow(jobs.stopped);
   const notUploaded = 'shutting down before all changes were backed up';

@@ -1,5 +1,4 @@
 import { statfs } from 'node:fs';
-import { join } from 'node:path';
 import { debugVars } from '@conclave/client-endpoints';
 import {
   type InsightHostPorts,
@@ -33,7 +32,7 @@ export function attachConsole(
     clock,
     traffic,
   });
-  const metadataFile = new RollingFiles(join(opened.home.path, 'member'), 'trail');
+  const metadataFile = new RollingFiles(opened.home.locked.member, 'trail');
   const ports = { process: processView(node, top), backupFiles, archiveBrowser };
   const events = attachInsight(member, ports, metadataFile);
   const handle = topPage(config.debugTop ? top : null);
