@@ -31,6 +31,7 @@ export const METRICS_READ = [
   'conclave_server_is_standby',
   'conclave_server_peer_url_mismatch',
   'conclave_server_restore_skipped',
+  'conclave_server_started_empty_timestamp_seconds',
   'conclave_standby_',
   'conclave_tls_',
   'conclave_server_gateway',

@@ -6,7 +6,7 @@ import { Client } from '@conclave/sdk';
 import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { archived } from '../testing/cluster/continuous-backup.js';
-import { runApp } from '../testing/process.js';
+import { runApp, until } from '../testing/process.js';
 
 const WAIT_MS = 90_000;
 const EXISTS = 'holds the backup of an existing cluster';
@@ -113,6 +113,41 @@ test('a restore follows the volume that returned, and asks if both timelines hav
   await cluster.ready(WAIT_MS);
   expect(await has('chosen')).toBe(true);
 });
+
+test.each([[AUTO_JOIN], [[]]])(
+  'doctor reports an empty start without the backup volume (%j)',
+  async (more) => {
+    const [volume, aside] = [join(archive, 'volume'), join(archive, 'aside')];
+    const location = `${url}/volume/backups/prod`;
+    const flags = [...more, '--backup-url', location, '--restore-from', location];
+    cluster = await TestCluster.start({ members: 1, flags });
+    const [member] = cluster.members as [MemberSlot];
+    const findings = async (): Promise<string> =>
+      (await runApp('cli', ['doctor', '--endpoints', member.clientUrl])).stdout;
+    await putAndArchive('key');
+    await wipe(member);
+    fs.renameSync(volume, aside);
+    await restart();
+    await cluster.ready(WAIT_MS);
+    expect(await findings()).toMatch(/note +started-empty/);
+
+    await member.process.stop('SIGTERM');
+    fs.rmSync(volume, { recursive: true, force: true });
+    fs.renameSync(aside, volume);
+    await restart();
+    await until(
+      'the warning',
+      async () => /warning +started-empty/.test(await findings()),
+      WAIT_MS,
+    );
+
+    await wipe(member);
+    await restart();
+    await cluster.ready(WAIT_MS);
+    expect(await has('key')).toBe(true);
+    expect(await findings()).not.toContain('started-empty');
+  },
+);
 
 test('a restart just after a restore drill starts no recovery', async () => {
   cluster = await TestCluster.start({ members: 1, flags: ['--backup-url', url] });

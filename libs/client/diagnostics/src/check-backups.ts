@@ -100,7 +100,7 @@ export function latestBackup({
 
 export function checkBackups(facts: ClusterFacts): readonly Finding[] {
   const backup = continuousBackup(facts.members);
-  const restores = checkRestores(facts.members);
+  const restores = [...checkRestores(facts.members), ...checkEmptyStart(facts, backup)];
   if (backup === null) return [...restores, ...checkFullBackups(facts)];
   return [
     ...restores,
@@ -128,6 +128,30 @@ function checkRestores(members: readonly MemberFacts[]): readonly Finding[] {
       what: `${names} started with restore flags, but nothing was restored, because the cluster has data`,
       why: 'the cluster still has its previous data; a member that is restored alone copies that data from the others',
       cure: advice`if no restore was intended, ${changeFlags(`remove the --restore-* flags and restart ${names}`)}. To restore, ${restoreBackup(null)}`,
+    },
+  ];
+}
+
+/**
+ * A first start looks the same as a start without the backup's volume, so the note lasts only a day. If that
+ * volume returns, the cluster finds a backup that is not its own.
+ */
+function checkEmptyStart(
+  { members, nowMs }: ClusterFacts,
+  backup: ContinuousBackup | null,
+): readonly Finding[] {
+  const name = 'conclave_server_started_empty_timestamp_seconds';
+  const startedS = Math.max(0, ...members.map(({ metrics }) => metrics?.value(name) ?? 0));
+  const isForeign = backup?.state === 'refused' && checkKeys(members).length === 0;
+  if (startedS === 0 || (!isForeign && nowMs / 1_000 - startedS > DAY_S)) return [];
+  const what = `the cluster started empty ${ageText(startedS * 1_000, nowMs)} ago, because there was no backup at --restore-from`;
+  return [
+    {
+      level: isForeign ? 'warning' : 'note',
+      code: 'started-empty',
+      what: isForeign ? `${what}; --backup-url now has the backup of another cluster` : what,
+      why: 'that is expected of a new cluster, but a volume that is not mounted, or a wrong path or prefix, looks the same',
+      cure: advice`if the cluster had data before, stop its clients, mount the volume or correct the URL, and restore the backup. To find its points: ${LIST_BACKUPS}`,
     },
   ];
 }
@@ -226,9 +250,12 @@ export function verifiedText(
   nowMs: number,
 ): string {
   if (verifiedMs === 0) return 'none recorded';
-  const minutes = Math.max(0, Math.round((nowMs - verifiedMs) / 60_000));
-  const age = minutes < 120 ? plural(minutes, 'minute') : plural(Math.round(minutes / 60), 'hour');
-  return `revision ${verifiedRevision}, ${age} ago`;
+  return `revision ${verifiedRevision}, ${ageText(verifiedMs, nowMs)} ago`;
+}
+
+function ageText(thenMs: number, nowMs: number): string {
+  const minutes = Math.max(0, Math.round((nowMs - thenMs) / 60_000));
+  return minutes < 120 ? plural(minutes, 'minute') : plural(Math.round(minutes / 60), 'hour');
 }
 
 function checkVerification(backup: ContinuousBackup, nowMs: number): readonly Finding[] {

@@ -157,6 +157,7 @@ export const CODES = [
   'backup-unverified',
   'backup-forked',
   'restore-skipped',
+  'started-empty',
   'token-conflict',
   'discovery-failing',
   'discovery-unpublished',

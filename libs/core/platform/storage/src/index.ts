@@ -15,7 +15,7 @@ export type { CopyDetector } from './files/copy-detector.js';
 export { FileBlobStore } from './files/file-blob-store.js';
 export { NODE_FS, syncDirectorySync, writeAllSync } from './files/file-system.js';
 export { RocksEngine } from './rocksdb/rocks-engine.js';
-export { makeDataDirectory, makeDirectory, rejectBrokenLink } from './files/make-directory.js';
+export { makeDataDirectory, makeDirectory } from './files/make-directory.js';
 export { MemberDirectory } from './member/member-directory.js';
 export {
   type MemberLayout,

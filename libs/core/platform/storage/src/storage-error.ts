@@ -12,6 +12,8 @@ export type StorageCode =
   | 'replaced'
   | 'read-only'
   | 'symlink'
+  /** The system is configured to mount a volume at or above a directory without data, but has not done so. */
+  | 'unmounted'
   | 'no-directory'
   /** A checksum mismatch, or files that are inconsistent with each other. */
   | 'corrupt'

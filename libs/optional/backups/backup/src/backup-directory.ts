@@ -17,7 +17,13 @@ import type { Backups } from '@conclave/snapshot';
 import { Backup, BackupCheck, BackupPiece, BackupWork, BackupsResponse } from '@conclave/wire';
 import { renameDurably, writeFileDurably } from '@conclave/storage/files';
 import type { BackupVerifier } from './backup-verifier.js';
-import { makeDirectory, openBackup, readBack, writeBackup } from './backup-writing.js';
+import {
+  makeDirectory,
+  openBackup,
+  readBack,
+  requireVolume,
+  writeBackup,
+} from './backup-writing.js';
 
 export interface BackupDirectoryOptions {
   readonly directory: string;
@@ -133,7 +139,7 @@ export class BackupDirectory implements BackupFiles {
    * than `slackMs` in the future.
    */
   async ageMs(slackMs: number): Promise<number> {
-    await makeDirectory(this.path);
+    await this.#prepare();
     const newest = (await this.#files()).at(-1);
     if (newest === undefined) return Number.POSITIVE_INFINITY;
     const { mtimeMs } = await fs.promises.stat(path.join(this.path, newest));
@@ -148,7 +154,7 @@ export class BackupDirectory implements BackupFiles {
     const work = BackupWork.create({ startedMs: this.#ports.clock.wallMs() });
     this.#taking = work;
     try {
-      await makeDirectory(this.path);
+      await this.#prepare();
       await this.#claim();
       await this.#take(work, message);
       this.#lastError = { text: '', atMs: 0 };
@@ -231,6 +237,11 @@ export class BackupDirectory implements BackupFiles {
       `not enough disk space in ${this.path}: ${free} bytes are free, but the backup requires ${bytes} ` +
         `plus a reserve of ${RESERVE_BYTES}; free some space or lower --backup-retention`,
     );
+  }
+
+  async #prepare(): Promise<void> {
+    await requireVolume(this.path);
+    await makeDirectory(this.path);
   }
 
   /** Returns the names of this cluster's complete backups, sorted by revision and then time. */

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import type { BackupReader, Backups } from '@conclave/snapshot';
+import { rejectMissingVolume } from '@conclave/storage/files';
 
 /** The size of one write or read. A backup's chunks are much smaller. */
 const IO_BYTES = 1024 * 1024;
@@ -63,6 +64,15 @@ function next(reader: BackupReader): Promise<Uint8Array | null> {
       else reject(new Error(failure));
     });
   });
+}
+
+/** Calls `rejectMissingVolume`, which blocks, only after the directory's file system has responded. */
+export async function requireVolume(directory: string): Promise<void> {
+  const names = await fs.promises.readdir(directory).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
+    return [];
+  });
+  if (names.length === 0) rejectMissingVolume(directory);
 }
 
 /**

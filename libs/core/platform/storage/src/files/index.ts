@@ -11,3 +11,4 @@ export {
   writeFileDurablySync,
 } from './durable-file.js';
 export { differs } from './file-system.js';
+export { rejectMissingVolume } from './missing-volume.js';

@@ -18,6 +18,7 @@ import {
   makeDirectory,
   rejectBrokenLink,
 } from '../files/make-directory.js';
+import { rejectMissingVolume } from '../files/missing-volume.js';
 import { encodeChecksummed, decodeChecksummed } from '../files/checksummed-text.js';
 import { hasCurrentNames } from '../member/directory-format.js';
 
@@ -98,7 +99,8 @@ export function checkNewLogDirectory(member: string, directory: string): void {
       `--wal-dir ${directory} contains the data directory; use a dedicated directory`,
     );
   }
-  if (!holdsLog(directory) || isSamePath(recordedLogDirectory(member), directory)) return;
+  if (!holdsLog(directory)) return rejectMissingVolume(directory);
+  if (isSamePath(recordedLogDirectory(member), directory)) return;
   throw storageError(
     'foreign',
     `${directory} contains a WAL, but ${path.dirname(member)} has no member data; set --data-dir to the ` +

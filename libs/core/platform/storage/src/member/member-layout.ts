@@ -8,6 +8,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { REPLACE_MEMBER_ADVICE } from '@conclave/base';
 import { isSamePath, rejectBrokenLink } from '../files/make-directory.js';
+import { rejectMissingVolume } from '../files/missing-volume.js';
 import { checkNewLogDirectory, findLog, recordedLogDirectory } from '../log/log-directory.js';
 import { storageError } from '../storage-error.js';
 import { readMemberFilesSync } from './member-files.js';
@@ -32,6 +33,7 @@ export function checkDataDirectory(directory: string): readonly string[] {
   const member = path.join(directory, 'member');
   rejectNestedDirectory(directory);
   for (const name of ['raft', 'log', 'lock', 'snap']) rejectBrokenLink(path.join(member, name));
+  rejectMissingVolume(directory);
   rejectUnfinishedRestore(directory);
   return checkForEtcdData(member);
 }

@@ -153,7 +153,8 @@ export function newCluster(
   if (restorePoint !== null)
     return { ...plan, type: 'restore', reason: `${reason}; restoring ${restorePoint}` };
   const message = 'there is no backup to restore; starting an empty cluster';
-  const advice = 'if the cluster has existed, stop the members and correct --restore-from';
+  const advice =
+    'if the cluster has existed, stop the members, mount the volume of the backup or correct --restore-from, and run `conclavectl recover restore`';
   return { ...plan, type: 'bootstrap', warnings: restore === null ? [] : [{ message, advice }] };
 }
 

@@ -144,6 +144,11 @@ export class Startup {
       const next = yield* this.#execute(plan);
       if (next !== null && 'opened' in next) {
         if (this.#flags.request) this.#ports.disk.request.remove();
+        const { startedEmptyMs = 0 } = this.#observer.joinRecord ?? {};
+        this.#ports.probe.gauge(
+          'conclave_server_started_empty_timestamp_seconds',
+          startedEmptyMs / 1_000,
+        );
         return next;
       }
       plan = next ?? (yield* this.#decide());
@@ -238,13 +243,15 @@ export class Startup {
       case 'bootstrap':
       case 'restore': {
         const { decision, restorePoint } = plan;
+        const hasNoBackup = restorePoint === null && this.#flags.restore !== null;
+        const startedEmptyMs = hasNoBackup ? Math.floor(this.#ports.clock.wallMs()) : undefined;
         if (decision !== null) {
-          const digest = flagsDigest(this.#flags);
-          this.#record({ ...newJoinRecord(this.#incarnation), decision, flagsDigest: digest });
+          const own = { decision, flagsDigest: flagsDigest(this.#flags), startedEmptyMs };
+          this.#record({ ...newJoinRecord(this.#incarnation), ...own });
           probe.log('info', 'bootstrapping a new cluster', identityFields(plan));
         } else if (this.#flags.request) {
           this.#record({ ...newJoinRecord(0n), createdWith: restoreFlags(this.#flags) });
-        }
+        } else if (hasNoBackup) this.#record({ ...newJoinRecord(0n), startedEmptyMs });
         return yield* this.#create(plan, plan, restorePoint);
       }
       case 'join':

@@ -2,6 +2,8 @@
  * Reads the continuous backups that the flags name, and restores a point of one. One member chooses
  * the point, and every member restores exactly that point, even if the archive has grown since.
  */
+import { access, constants } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeConfig, RestoreConfig, StartContext, StartupFeatures } from '@conclave/node';
@@ -38,7 +40,7 @@ import {
   UNFINALIZED_ADVICE,
   lostHoldWarning,
 } from '@conclave/statemachine';
-import { type MemberDirectory, rejectBrokenLink } from '@conclave/storage';
+import type { MemberDirectory } from '@conclave/storage';
 
 const PROGRESS_INTERVAL_MS = 10_000;
 /** The store may have failed in the same disaster, and must not hold up the recovery. */
@@ -86,6 +88,7 @@ async function readBackups(config: NodeConfig, probe: Probe): Promise<BackupFact
   let isBackupUsed = false;
   try {
     isBackupUsed = url !== '' && (await isUsed({ url, keyFile: backupKeyFile || null }));
+    if (url !== '' && !isBackupUsed) await requireWritable(url);
     if (restore === null || !(await isUsed(restore))) return { isBackupUsed, point: null };
     const point: RestorePoint = {
       ...(await pinPoint(restore, probe)),
@@ -152,16 +155,31 @@ function mayBeLeftOver({ timeline, target, segments }: ReplayPlan, newest?: numb
 }
 
 async function isUsed({ url, keyFile }: Pick<ArchiveSource, 'url' | 'keyFile'>): Promise<boolean> {
-  const location = parseStoreUrl(url);
-  try {
-    // Such a directory would list as empty.
-    if (location.type === 'file') rejectBrokenLink(location.directory);
-  } catch (error) {
-    throw new StoreError('read', url, (error as Error).message);
-  }
   const archive = await ArchiveReader.open({ url, keyFile });
   archive.close();
   return archive.timelines.length > 0 || archive.markerProblem?.code !== 'missing';
+}
+
+/**
+ * A mount point belongs to root, and so does the directory that Docker creates in place of a missing one.
+ * A location without a backup that this member cannot write is therefore no evidence of a first start.
+ */
+async function requireWritable(url: string): Promise<void> {
+  const location = parseStoreUrl(url);
+  if (location.type !== 'file') return;
+  for (let directory = location.directory; ; directory = dirname(directory)) {
+    const code = await access(directory, constants.W_OK).catch(
+      (error: NodeJS.ErrnoException) => error.code,
+    );
+    if (code === 'ENOENT' && directory !== dirname(directory)) continue;
+    if (code !== 'EACCES' && code !== 'EROFS') return;
+    throw new StoreError(
+      'use',
+      url,
+      `it has no backup, and ${directory} is not writable (${code}). If its volume is not mounted, mount ` +
+        "it, and restart the member's container, if any. Otherwise, let the member's user write the directory",
+    );
+  }
 }
 
 /** Creates the member in an empty directory. A failure or a crash leaves no member there. */

@@ -17,6 +17,20 @@ beforeEach(() => {
 const names = async (prefix: string, after = '', limit = Infinity): Promise<string[]> =>
   (await store.list(prefix, { after, limit })).map(({ name }) => name);
 
+test('a directory on a missing volume is an error, not an empty store', async () => {
+  const volume = path.join(path.dirname(path.dirname(root)), 'volume');
+  fs.symlinkSync(volume, path.dirname(root));
+  const calls = [
+    () => names(''),
+    () => buffer(store.read('a')),
+    () => store.create('a', Uint8Array.of(1)),
+  ];
+  for (const call of calls) await expect(call()).rejects.toThrow('mount the disk');
+  fs.mkdirSync(volume);
+  expect(await names('')).toEqual([]);
+  expect(await store.create('a', Uint8Array.of(1))).toBe(true);
+});
+
 test('lets exactly one of several writers create an object', async () => {
   const created = await Promise.all([0, 1, 2].map((i) => store.create('a/b', Uint8Array.of(i))));
   expect(created.filter(Boolean)).toHaveLength(1);

@@ -4,6 +4,8 @@
  * An object is written and synced under `.tmp`, and then hard-linked to its name. Unlike a rename, a link
  * fails if the name exists.
  *
+ * A missing directory is an empty store, and is created, unless its volume is evidently not mounted.
+ *
  * Operations run one at a time, and the next starts only when the previous one has really ended. An
  * unresponsive mount therefore blocks one thread of the pool, which the Raft log also needs.
  */
@@ -11,7 +13,7 @@ import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { renameDurably } from '@conclave/storage/files';
-import { makeDirectory, syncDirectory } from '../backup-writing.js';
+import { makeDirectory, requireVolume, syncDirectory } from '../backup-writing.js';
 import {
   type ListOptions,
   ObjectError,
@@ -58,7 +60,11 @@ export class FileStore implements ObjectStore {
   ): Promise<T> {
     const io = this.#operation('write', name, signal);
     const temporary = path.join(this.#root, TEMPORARY, randomUUID());
-    await io(() => makeDirectories(path.dirname(temporary)));
+    await io(async () => {
+      if ((await ifExists(fs.promises.stat(path.dirname(temporary)))) !== null) return;
+      await requireVolume(this.#root);
+      await makeDirectories(path.dirname(temporary));
+    });
     if (!this.#isSwept) await io(() => removeAbandoned(path.dirname(temporary)));
     this.#isSwept = true;
     try {
@@ -78,7 +84,10 @@ export class FileStore implements ObjectStore {
   async *read(name: string, signal?: AbortSignal, offset = 0): AsyncIterable<Uint8Array> {
     const io = this.#operation('read', name, signal);
     const handle = await io((expired) => ifExists(open(path.join(this.#root, name), 'r', expired)));
-    if (handle === null) throw new ObjectError(name, 'missing');
+    if (handle === null) {
+      await io(() => requireVolume(this.#root));
+      throw new ObjectError(name, 'missing');
+    }
     try {
       for (const { size } = await io(() => handle.stat()); offset < size;) {
         const buffer = Buffer.allocUnsafe(Math.min(size - offset, READ_BYTES));
@@ -109,6 +118,7 @@ export class FileStore implements ObjectStore {
       }
     };
     await visit(prefix.slice(0, prefix.lastIndexOf('/') + 1));
+    if (objects.length === 0) await io(() => requireVolume(this.#root));
     return objects;
   }
 

@@ -174,6 +174,12 @@ test.each([
   expect(await checked()).toMatchObject(expected);
 });
 
+test('a missing bucket is an error, not an empty store', async () => {
+  reject = () => [404, 'NoSuchBucket'];
+  await expect(store.list('')).rejects.toThrow('create the bucket');
+  await expect(store.read('a')[Symbol.asyncIterator]().next()).rejects.toThrow('create the bucket');
+});
+
 test('deletes a missing object although the server returns 404, unless the bucket is missing', async () => {
   reject = () => [404, 'NoSuchKey'];
   await store.delete('a');

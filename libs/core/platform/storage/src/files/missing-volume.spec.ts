@@ -1,0 +1,47 @@
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { temporaryDirectory } from '../testing/temporary.js';
+import { rejectMissingVolume } from './missing-volume.js';
+
+const ROOT_MOUNT = '/dev/a / ext4 rw 0 0\n';
+const entry = (point: string): string => `host:/share\t@/${point}  nfs nofail 0 0\n`;
+
+/** In the files, `@` stands for a directory that has `volume`, and `link`, which points to it. */
+function check(directory: string, files: Record<string, string>): void {
+  const root = fs.realpathSync(temporaryDirectory());
+  const at = (name: string): string => path.join(root, name);
+  fs.mkdirSync(at('volume'));
+  fs.symlinkSync(at('volume'), at('link'));
+  for (const [name, text] of Object.entries({ mounted: ROOT_MOUNT, ...files }))
+    fs.writeFileSync(at(name), text.replaceAll('@', root));
+  rejectMissingVolume(at(directory), { fstab: at('fstab'), units: root, mounted: at('mounted') });
+}
+
+test.each<[string, Record<string, string>]>([
+  ['volume', { fstab: entry('volume') }],
+  ['volume/a/b', { fstab: entry('volume/') }],
+  ['link/a', { fstab: entry('volume') }],
+  ['link/a', { fstab: entry('link') }],
+  ['a b/c', { fstab: entry('a\\040b') }],
+  ['volume/a', { 'x.mount': '[Mount]\nWhat=host:/share\nWhere=@/volume\n' }],
+  ['volume/a/b', { fstab: entry('volume/a'), mounted: ROOT_MOUNT + entry('volume') }],
+])('rejects %s with %j', (directory, files) => {
+  expect(() => check(directory, files)).toThrow(/which is not mounted; mount it, or remove it/);
+});
+
+test.each<[string, Record<string, string>]>([
+  ['volume/a/b', {}],
+  [
+    'volume/a',
+    { fstab: `${ROOT_MOUNT}/swap none swap sw 0 0\n # ${entry('volume')}#${entry('volume')}` },
+  ],
+  ['.', { fstab: entry('') }],
+  ['volume2/a', { fstab: entry('volume') }],
+  ['volume', { fstab: entry('volume/a') }],
+  ['volume/a', { fstab: entry('volume'), mounted: ROOT_MOUNT + entry('volume') }],
+  ['link/a', { fstab: entry('link'), mounted: ROOT_MOUNT + entry('volume') }],
+  ['volume/a/b', { fstab: entry('volume'), mounted: ROOT_MOUNT + entry('volume/a') }],
+  ['volume/a', { fstab: entry('volume'), mounted: '' }],
+])('accepts %s with %j', (directory, files) => {
+  expect(() => check(directory, files)).not.toThrow();
+});
