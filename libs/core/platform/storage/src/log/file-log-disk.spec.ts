@@ -170,3 +170,25 @@ test('calls back asynchronously even after a failure', async () => {
   disk.write('a', 0, [new Uint8Array(1)], (failure) => (reply = failure));
   expect(reply).toBeUndefined();
 });
+
+test('closing restores a deleted file, but not one that was removed or replaced', async () => {
+  const directory = temporaryDirectory();
+  const disk = new FileLogDisk(directory);
+  for (const name of ['deleted', 'removed', 'replaced']) {
+    await outcome((done) => disk.create(name, 4, done));
+    fs.rmSync(path.join(directory, name));
+  }
+  fs.writeFileSync(path.join(directory, 'replaced'), 'new');
+  await outcome((done) => disk.write('deleted', 1, [Buffer.from('ok')], done));
+  await outcome((done) => disk.findLost(done));
+  await outcome((done) => disk.remove('removed', done));
+  expect(await outcome((done) => disk.close(done))).toBe('ok');
+  const read = (name: string): string[] => [
+    name,
+    fs.readFileSync(path.join(directory, name), 'utf8'),
+  ];
+  expect(Object.fromEntries(fs.readdirSync(directory).map(read))).toEqual({
+    deleted: '\0ok\0',
+    replaced: 'new',
+  });
+});

@@ -303,7 +303,12 @@ export class FileLogDisk implements LogDisk {
     const done = this.#closing;
     if (done === null || this.#inFlight > 0 || this.#closed) return;
     this.#closed = true;
-    let failure = this.#failure;
+    if (this.#failure !== null || !this.#lost.hasLost) return this.#closeFiles(this.#failure, done);
+    const restored = this.#checkOwner().then(() => this.#lost.restore());
+    settle(restored, 'restore the deleted WAL files', (failure) => this.#closeFiles(failure, done));
+  }
+
+  #closeFiles(failure: DiskFailure | null, done: DiskDone): void {
     for (const fd of this.#fds.values()) {
       try {
         this.#system.closeSync(fd);

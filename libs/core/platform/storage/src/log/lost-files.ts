@@ -13,6 +13,7 @@ import type { LogPaths } from './log-paths.js';
 interface OpenFile {
   readonly fd: number;
   bytes: number;
+  isLost: boolean;
 }
 
 export class LostFiles {
@@ -26,7 +27,7 @@ export class LostFiles {
 
   watch(name: string, fd: number, bytes: number): void {
     this.#device ??= fs.statSync(this.#paths.pinned.path).dev;
-    this.#files.set(name, { fd, bytes });
+    this.#files.set(name, { fd, bytes, isLost: false });
   }
 
   wrote(name: string, end: number): void {
@@ -41,11 +42,41 @@ export class LostFiles {
   /** Rejects if files are lost and cannot be replaced, or if another directory has replaced this one. */
   async find(): Promise<string[]> {
     if (await this.#paths.pinned.isDisplaced()) await this.#replaceDirectory();
-    const lost: [string, OpenFile][] = [];
-    for (const [name, file] of this.#files) {
-      if (await isLost(this.#paths.of(name), file)) lost.push([name, file]);
+    for (const [name, file] of this.#files) file.isLost = await isLost(this.#paths.of(name), file);
+    return this.#lost.map(([name]) => name);
+  }
+
+  get hasLost(): boolean {
+    return this.#lost.length > 0;
+  }
+
+  /**
+   * Copies the deleted files back from their descriptors. Call this when nothing writes any more. A running
+   * member instead compacts the log past them, but one that stops may not have applied all their entries.
+   */
+  async restore(): Promise<void> {
+    for (const [name, { fd }] of this.#lost) {
+      const file = this.#paths.of(name);
+      if (fs.existsSync(file)) continue;
+      const copy = await fs.promises.open(file, 'wx', fs.fstatSync(fd).mode);
+      try {
+        await fs.promises.writeFile(
+          copy,
+          fs.createReadStream('', { fd, start: 0, autoClose: false }),
+        );
+        await copy.sync();
+      } catch (error) {
+        await fs.promises.unlink(file);
+        throw error;
+      } finally {
+        await copy.close();
+      }
     }
-    return lost.filter(([name, file]) => this.#files.get(name) === file).map(([name]) => name);
+    await syncDirectoryLater(this.#paths.pinned.path);
+  }
+
+  get #lost(): [string, OpenFile][] {
+    return [...this.#files].filter(([, file]) => file.isLost);
   }
 
   /** Continues in an empty directory, unless another log has the name or a mount point was uncovered. */
