@@ -93,7 +93,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
       const nowMs = clock.monotonicMs();
       member.poll();
       upkeep.poll(nowMs);
-      context.revocations.poll(member.replica, nowMs);
+      context.revocations.poll(member.replica, nowMs, opened.home.locked.data);
       void peerUrlCheck.poll(nowMs);
       void addressCheck.poll(nowMs);
       gauges.tick(nowMs);

@@ -11,6 +11,7 @@ import type { Probe } from '@conclave/base';
 import { type Replica, memberProposal } from '@conclave/replica';
 import type { Tls } from '@conclave/sockets';
 import { Feature } from '@conclave/statemachine';
+import { withDirectoryNames } from '@conclave/storage';
 import { writeFileDurablySync } from '@conclave/storage/files';
 import {
   NO_REVOCATIONS,
@@ -93,10 +94,12 @@ export class MemberRevocations {
     return this.#all;
   }
 
-  poll(replica: Replica, nowMs: number): void {
+  /** `locked` is the path of the data directory that this process has opened. */
+  poll(replica: Replica, nowMs: number, locked: string): void {
     const all = this.update(replica.machine.revocations);
     if (all !== NO_REVOCATIONS && nowMs >= this.#checkCasAtMs) this.#followCaRotation(nowMs);
-    if (all !== this.#saved && nowMs >= this.#saveAtMs) this.#save(nowMs);
+    if (all !== this.#saved && nowMs >= this.#saveAtMs)
+      this.#save(nowMs, join(locked, REVOCATIONS_FILE));
     if (!this.#isAhead || nowMs < this.#proposeAtMs) return;
     if (!replica.published || replica.machine.feature < Feature.REVOCATIONS) return;
     this.#proposeAtMs = nowMs + RETRY_MS;
@@ -116,16 +119,16 @@ export class MemberRevocations {
     this.#cas = cas;
   }
 
-  #save(nowMs: number): void {
+  #save(nowMs: number, file: string): void {
     try {
       writeFileDurablySync(
-        this.#file,
+        file,
         `${JSON.stringify({ format: FORMAT, cas: this.#cas, ...this.#all })}\n`,
       );
       this.#saved = this.#all;
     } catch (error) {
       this.#saveAtMs = nowMs + RETRY_MS;
-      const fields = { file: this.#file, error: (error as Error).message };
+      const fields = { file: this.#file, error: withDirectoryNames((error as Error).message) };
       this.#probe.log('warn', 'cannot save the revocations, so a restore may undo them', fields);
     }
   }
