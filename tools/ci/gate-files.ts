@@ -47,6 +47,7 @@ const FAULTS = [
   'cluster/corruption',
   'discovery/stalled-bootstrap',
   'gateway/contract',
+  'gateway/one-lock',
   'membership/auto-join',
   'membership/disaster-recovery',
   'membership/forks',

@@ -1,0 +1,152 @@
+/**
+ * Thirty workers in every kind of client increment one counter under one lock, through two gateways with
+ * TLS and authentication. Meanwhile, the gateways and the leader are killed and frozen.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Client } from '@conclave/sdk';
+import { AuthService, Permission, PermissionType, prefixRange } from '@conclave/wire';
+import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { type ProgramKind, buildWorker, runSdkWorker } from '../testing/lock-workers/workers.js';
+import { TestProcess, until } from '../testing/process.js';
+
+jest.setTimeout(1_200_000);
+
+const WORKERS = 30;
+/** Longer than any fault, so that every holder keeps its lock. */
+const TTL_SECONDS = 30;
+/** Longer than an election, and than the time after which the clients choose another gateway. */
+const FROZEN_MS = 10_000;
+const PROGRESS_MS = 300_000;
+
+type Kind = ProgramKind | 'sdk';
+
+let cluster: TestCluster;
+const clients: Client[] = [];
+const file = (name: string): string => join(cluster.directory, name);
+
+afterEach(async () => {
+  for (const client of clients.splice(0)) client.close();
+  await cluster?.stop();
+});
+
+function sdk(login = {}): Client {
+  const logger = { info() {}, warn() {} };
+  const endpoints = cluster.endpoints.split(',');
+  clients.push(new Client({ endpoints, tls: cluster.tls, timeoutMs: 25_000, logger, ...login }));
+  return clients.at(-1)!;
+}
+
+async function startCluster(): Promise<Client> {
+  cluster = await TestCluster.start({
+    members: 3,
+    gateways: 2,
+    tls: true,
+    flags: ['--bcrypt-cost=4'],
+  });
+  const admin = sdk();
+  await admin.kv.put('app/counter', '0');
+  const perm = Permission.create({ permType: PermissionType.READWRITE, ...prefixRange('app/') });
+  await admin.request(AuthService.roleAdd, { name: 'app' });
+  await admin.request(AuthService.roleGrantPermission, { name: 'app', perm });
+  for (const name of ['root', 'app']) {
+    await admin.request(AuthService.userAdd, { name, password: 'secret' });
+    await admin.request(AuthService.userGrantRole, { user: name, role: name });
+  }
+  await admin.request(AuthService.authEnable, {});
+  return sdk({ user: { name: 'root', password: 'secret' } });
+}
+
+/** Returns the name of each worker, and a promise that rejects if it fails. */
+async function startWorkers(kinds: readonly Kind[]): Promise<Map<string, Promise<void>>> {
+  writeFileSync(file('log'), '');
+  const login = ['--endpoints', cluster.endpoints, '--user', 'app:secret', '--dial-timeout=30s'];
+  const flags = [...cluster.pki.clientFlags('shared'), ...login];
+  const env = {
+    ENDPOINTS: cluster.endpoints,
+    LOGIN: 'app:secret',
+    CA_FILE: file('ca.crt'),
+    CERT_FILE: file('shared.crt'),
+    KEY_FILE: file('shared.key'),
+    TTL: String(TTL_SECONDS),
+    no_proxy: '127.0.0.1',
+  };
+  const commands = new Map<Kind, (name: string) => string[]>();
+  for (const kind of kinds)
+    if (kind !== 'sdk') commands.set(kind, await buildWorker(kind, cluster.directory, flags));
+  const work = async (kind: Kind, name: string): Promise<void> => {
+    const command = commands.get(kind)?.(name);
+    if (command === undefined) {
+      const client = sdk({ user: { name: 'app', password: 'secret' } });
+      return runSdkWorker(client, name, cluster.directory, TTL_SECONDS);
+    }
+    const worker = new TestProcess('env', ['-C', cluster.directory, ...command], env);
+    cluster.started.push(worker);
+    if ((await worker.ended).code !== 0) throw new Error(`${name} has failed: ${worker.output}`);
+  };
+  return new Map(
+    Array.from({ length: WORKERS }, (_, i) => {
+      const kind = kinds[i % kinds.length]!;
+      return [`${kind}-${i}`, work(kind, `${kind}-${i}`)];
+    }),
+  );
+}
+
+async function kill(server: GatewaySlot | MemberSlot): Promise<void> {
+  await server.process.stop('SIGKILL');
+  if ('dataDir' in server) cluster.startMember(server);
+  else cluster.startGateway(server);
+}
+
+async function freeze({ process }: GatewaySlot | MemberSlot): Promise<void> {
+  process.kill('SIGSTOP');
+  await pause(FROZEN_MS);
+  process.kill('SIGCONT');
+}
+
+const lines = (): string[] => readFileSync(file('log'), 'utf8').split('\n').slice(0, -1);
+
+test.each<[string, Kind[]]>([
+  [
+    'seven kinds of client',
+    ['curl', 'python', 'go', 'sdk', 'conclavectl', 'etcdctl', 'concurrency'],
+  ],
+  ['new and released clients', ['python', 'go', 'released-python', 'released-go']],
+])('%s never overlap, lose no increment, and all get their turn', async (_name, kinds) => {
+  const admin = await startCluster();
+  const workers = await startWorkers(kinds);
+  const finished = Promise.all(workers.values());
+  const everyoneWorks = async (): Promise<void> => {
+    const from = lines().length;
+    const idle = (): string[] => {
+      const active = new Set(
+        lines()
+          .slice(from)
+          .map((line) => line.split(' ')[1]),
+      );
+      return [...workers.keys()].filter((name) => !active.has(name));
+    };
+    const done = until('each worker has had the lock', () => idle().length === 0, PROGRESS_MS);
+    await Promise.race([finished, done.catch(() => expect(idle()).toEqual([]))]);
+  };
+  const leader = async (): Promise<MemberSlot> => (await cluster.leader(10_000))!;
+
+  await everyoneWorks();
+  for (const fault of [kill, freeze]) {
+    for (const target of [() => cluster.gateways[0]!, leader, () => cluster.gateways[1]!]) {
+      await fault(await target());
+      await cluster.ready();
+      await everyoneWorks();
+    }
+  }
+  writeFileSync(file('stop'), '');
+  await finished;
+
+  const actual = lines();
+  const expected = actual
+    .filter((line) => line.startsWith('begin'))
+    .flatMap((line, i) => [line, `${line.replace('begin', 'end')} ${i + 1}`]);
+  expect(actual).toEqual(expected);
+  expect((await admin.kv.get('app/counter'))?.text()).toBe(String(expected.length / 2));
+});

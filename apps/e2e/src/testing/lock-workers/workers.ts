@@ -1,0 +1,83 @@
+/**
+ * Workers that increment `app/counter` under the lock `app/lock`, one for each kind of client. Each appends
+ * `begin NAME` and `end NAME COUNT` to the file `log`, and exits once the file `stop` exists.
+ */
+import { execFileSync } from 'node:child_process';
+import { appendFileSync, copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Client, put } from '@conclave/sdk';
+import { NEWEST_ETCD } from '../etcd/releases.js';
+import { REPO_ROOT } from '../paths.js';
+import { bundle, run } from '../process.js';
+
+/** The last release whose HTTP clients have a lock of their own. */
+const OWN_LOCK_RELEASE = '2bc1efeb';
+
+export type ProgramKind =
+  | 'curl'
+  | 'python'
+  | 'go'
+  | 'conclavectl'
+  | 'etcdctl'
+  | 'concurrency'
+  | 'released-python'
+  | 'released-go';
+
+/** Builds a worker in `directory`, and returns its command for a name. `flags` are those of etcdctl. */
+export async function buildWorker(
+  kind: ProgramKind,
+  directory: string,
+  flags: readonly string[],
+): Promise<(name: string) => string[]> {
+  const script = join(__dirname, 'worker.sh');
+  if (kind === 'curl') return (name) => ['sh', script, name];
+  if (kind === 'etcdctl') return (name) => ['sh', script, name, NEWEST_ETCD.etcdctl, ...flags];
+  if (kind === 'conclavectl')
+    return (name) => ['sh', script, name, process.execPath, bundle('cli'), ...flags];
+  const home = join(directory, kind);
+  mkdirSync(home);
+  const add = (folder: string, file: string): string => {
+    copyFileSync(join(folder, file), join(home, file));
+    return file;
+  };
+  const addClient = (file: string): string => {
+    if (!kind.startsWith('released')) return add(join(REPO_ROOT, 'examples/http'), file);
+    const show = ['show', `${OWN_LOCK_RELEASE}:examples/http/${file}`];
+    writeFileSync(join(home, file), execFileSync('git', show, { cwd: REPO_ROOT }));
+    return file;
+  };
+  if (kind.endsWith('python')) {
+    addClient('conclave.py');
+    const program = join(home, add(__dirname, 'worker.py'));
+    return (name) => ['/usr/bin/python3', program, name];
+  }
+  const sources =
+    kind === 'concurrency'
+      ? [add(__dirname, 'etcd-worker.go')]
+      : [add(__dirname, 'worker.go'), addClient('conclave.go')];
+  if (kind === 'concurrency')
+    for (const file of ['go.mod', 'go.sum']) add(join(REPO_ROOT, 'tools/bench/client'), file);
+  const built = await run('go', ['build', '-o', 'worker', ...sources], {
+    cwd: home,
+    timeoutMs: 600_000,
+  });
+  if (built.code !== 0) throw new Error(`cannot build the worker for ${kind}: ${built.stderr}`);
+  return (name) => [join(home, 'worker'), name];
+}
+
+export async function runSdkWorker(
+  client: Client,
+  name: string,
+  directory: string,
+  ttl: number,
+): Promise<void> {
+  const log = (line: string): void => appendFileSync(join(directory, 'log'), `${line}\n`);
+  while (!existsSync(join(directory, 'stop'))) {
+    await client.lock('app/lock', { ttl }, async ({ held }) => {
+      log(`begin ${name}`);
+      const count = Number((await client.kv.get('app/counter'))?.text()) + 1;
+      await client.kv.txn({ if: [held], do: [put('app/counter', String(count))] });
+      log(`end ${name} ${count}`);
+    });
+  }
+}
