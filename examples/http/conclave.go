@@ -1,6 +1,13 @@
-// A client of Conclave's plain HTTP API. It needs only the standard library, and is safe for concurrent use.
-// It shares your program's package, where even an import conflicts with a function of the same name. The
-// prefix "conclave" avoids such conflicts.
+// Code generated from libs/client/go/conclave/conclave.go. DO NOT EDIT.
+
+// The constraint sets the language version, because there is no go.mod. A go.mod would name one Git URL,
+// and "go get" would reject all others.
+//go:build go1.22
+
+// This file is a client of Conclave's plain HTTP API. It needs only the standard library.
+//
+// Names have the prefix "conclave", because a copy of this file can share a program's package. There,
+// even an import conflicts with a function of the same name.
 package main
 
 import (
@@ -16,18 +23,20 @@ import (
 	"log"
 	"maps"
 	conclaverand "math/rand"
+	conclavenet "net"
 	"net/http"
+	conclavetrace "net/http/httptrace"
 	"net/url"
 	"os"
 	conclaveslices "slices"
 	"strings"
-	conclavesync "sync"
 	"sync/atomic"
 	"time"
 )
 
 const conclaveFirstDelay = 250 * time.Millisecond
 
+// Headers are the additional headers of a request.
 type Headers = map[string]string
 
 // Response is the result of a request. Its status is 0 if no server has responded.
@@ -36,27 +45,48 @@ type Response struct {
 	ETag, Body  string `json:"-"`
 	Code        string
 	WriteIDTime int64
-	sent        time.Time // When the last attempt began.
 	awaitsLogin bool      // LOGIN_FILE has changed, or may change soon.
+	outdated    bool      // The server has no /api/locks.
+	expiry      time.Time // When the granted TTL ends. It counts from when the last attempt began.
+	lock        string    // The header Conclave-Lock.
 }
 
+// OK reports whether the status is 2xx.
 func (r Response) OK() bool { return r.Status/100 == 2 }
 
 func (r Response) err() error {
 	if r.Code == "lock-lost" {
 		return ErrConclaveLockLost
+	} else if r.outdated {
+		return fmt.Errorf("status 404: locks and elections need Conclave 0.7 or later; upgrade the servers")
 	} else if !r.OK() {
 		return fmt.Errorf("status %d: %s", r.Status, strings.TrimSpace(r.Body))
 	}
 	return nil
 }
 
-func (r Response) temporary() bool {
-	return r.awaitsLogin || r.Status == 0 || r.Status == 408 || r.Status == 429 || r.Status >= 500 && r.Status != 501 && r.Status != 507
+// errWithin wraps the error of ctx if that has ended the request.
+func (r Response) errWithin(ctx context.Context) error {
+	if r.temporary() && ctx.Err() != nil {
+		return fmt.Errorf("%w: %w", ctx.Err(), r.err())
+	}
+	return r.err()
 }
 
+func (r Response) serverFailed() bool {
+	return r.Status == 0 || r.Status >= 500 && r.Status != 501 && r.Status != 507
+}
+
+func (r Response) temporary() bool {
+	return r.serverFailed() || r.awaitsLogin || r.Status == 408 || r.Status == 429
+}
+
+// Client is safe for concurrent use.
 type Client struct {
 	http      http.Client
+	renewals  http.Client // Has its own connections, so that other requests cannot force a handshake.
+	lookUp    func(ctx context.Context, host string) ([]string, error)
+	failed    atomic.Value // The addresses that have failed, as a []string with the most recent last.
 	endpoints []string
 	current   atomic.Int64
 	start     time.Time
@@ -83,7 +113,15 @@ func NewClient() (*Client, error) {
 		}
 	}
 	endpoints := strings.Split(cmp.Or(os.Getenv("ENDPOINTS"), "http://127.0.0.1:2379"), ",")
-	c := &Client{http: http.Client{Transport: &http.Transport{TLSClientConfig: config}}, endpoints: endpoints, start: time.Now()}
+	c := &Client{endpoints: endpoints, start: time.Now(), lookUp: conclavenet.DefaultResolver.LookupHost}
+	transport := &http.Transport{
+		TLSClientConfig:     config,
+		DialContext:         c.dial,
+		TLSHandshakeTimeout: time.Minute, // A handshake can outlast its request, and then serves the next.
+		MaxIdleConnsPerHost: 16,          // Enough for a typical pool of workers.
+		IdleConnTimeout:     time.Minute, // Load balancers and NAT silently drop older connections.
+	}
+	c.http.Transport, c.renewals.Transport = transport, transport.Clone()
 	if _, err := c.readLogin(); err != nil {
 		return nil, err
 	}
@@ -102,13 +140,60 @@ func (c *Client) readLogin() (string, error) {
 	return strings.TrimRight(string(login), "\r\n"), err
 }
 
-// attempt sends a request once. After a temporary failure, the next goes to another endpoint.
+// dial tries the addresses of a name, starting with the one that has failed least recently.
+func (c *Client) dial(ctx context.Context, network, address string) (conn conclavenet.Conn, err error) {
+	host, port, _ := conclavenet.SplitHostPort(address)
+	hosts, err := c.lookUp(ctx, host)
+	var addresses []string
+	for _, host := range hosts {
+		addresses = append(addresses, conclavenet.JoinHostPort(host, port))
+	}
+	failed, _ := c.failed.Load().([]string)
+	conclaveslices.SortStableFunc(addresses, func(a, b string) int {
+		return conclaveslices.Index(failed, a) - conclaveslices.Index(failed, b)
+	})
+	dialer := conclavenet.Dialer{Timeout: 10 * time.Second} // As long as the longest attempt.
+	for _, address := range addresses {
+		if conn, err = dialer.DialContext(ctx, network, address); err == nil || ctx.Err() != nil {
+			break
+		}
+		c.addFailure(address)
+	}
+	return conn, err
+}
+
+// addFailure can lose a concurrent update, which costs one more failed attempt.
+func (c *Client) addFailure(address string) {
+	const limit = 64 // More than the gateways of one cluster.
+	failed, _ := c.failed.Load().([]string)
+	failed = conclaveslices.Clone(failed[max(0, len(failed)-limit):])
+	failed = conclaveslices.DeleteFunc(failed, func(other string) bool { return other == address })
+	c.failed.Store(append(failed, address))
+}
+
+// attempt sends a request once. After a temporary failure, the next goes to another endpoint or address.
 func (c *Client) attempt(ctx context.Context, method, route, body string, headers Headers, stream func(io.Reader)) (result Response) {
-	current, sent := c.current.Load(), time.Now()
+	current, sent, pool := c.current.Load(), time.Now(), &c.http
+	if method == "POST" { // Only renewals use this method.
+		pool = &c.renewals
+	}
+	var address atomic.Value
+	ctx = conclavetrace.WithClientTrace(ctx, &conclavetrace.ClientTrace{
+		ConnectStart: func(_, to string) { address.Store(to) },
+		GotConn:      func(got conclavetrace.GotConnInfo) { address.Store(got.Conn.RemoteAddr().String()) },
+	})
 	defer func() {
 		// A canceled request is no sign of a failure, but a stream is canceled when it is silent.
-		if result.temporary() && (stream != nil || ctx.Err() != context.Canceled) {
+		if ctx.Err() == context.Canceled && (stream == nil || context.Cause(ctx) != os.ErrDeadlineExceeded) {
+			return
+		}
+		if result.temporary() || result.outdated {
 			c.current.CompareAndSwap(current, (current+1)%int64(len(c.endpoints)))
+		}
+		// Other temporary errors keep the connection, because a handshake would add to an overload.
+		if used, ok := address.Load().(string); ok && (result.serverFailed() || result.outdated) {
+			c.addFailure(used)
+			pool.CloseIdleConnections()
 		}
 	}()
 	request, err := http.NewRequestWithContext(ctx, method, strings.Trim(c.endpoints[current], " /")+"/api/"+route, strings.NewReader(body))
@@ -122,10 +207,14 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 	if user, password, ok := strings.Cut(login, ":"); ok {
 		request.SetBasicAuth(user, password)
 	}
+	// With this header, which is not sent, Go repeats a request if the server has closed an idle connection.
+	if method == "POST" || headers["Write-Id"] != "" || strings.HasPrefix(route, "locks") {
+		request.Header["Idempotency-Key"] = nil
+	}
 	for name, value := range headers {
 		request.Header.Set(name, value)
 	}
-	response, err := c.http.Do(request)
+	response, err := pool.Do(request)
 	if err != nil {
 		return Response{Body: err.Error()}
 	}
@@ -141,7 +230,10 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 	if err != nil {
 		return Response{Body: err.Error()}
 	}
-	result = Response{Status: response.StatusCode, ETag: response.Header.Get("ETag"), Body: string(text), sent: sent}
+	result = Response{Status: response.StatusCode, ETag: response.Header.Get("ETag"), Body: string(text)}
+	if ttl, err := time.ParseDuration(response.Header.Get("Conclave-TTL") + "s"); err == nil {
+		result.expiry, result.lock = sent.Add(ttl), response.Header.Get("Conclave-Lock")
+	}
 	if os.Getenv("LOGIN_FILE") != "" && (result.Status == 401 || result.Status == 403) {
 		latest, _ := c.readLogin()
 		result.awaitsLogin = latest != login || result.Status == 401 && c.accepted.Load()
@@ -149,14 +241,24 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 	if !result.OK() && json.Unmarshal(text, &result) == nil && result.WriteIDTime != 0 {
 		c.startMs.Store(result.WriteIDTime - time.Since(c.start).Milliseconds())
 	}
+	result.outdated = result.Code == "route-not-found" && strings.HasPrefix(route, "locks")
 	return result
 }
 
 // conclaveBackOff sleeps for a random time, so that clients do not retry together, and returns the next limit.
-func conclaveBackOff(limit, ttl time.Duration) time.Duration {
+func conclaveBackOff(ctx context.Context, limit, ttl time.Duration) time.Duration {
 	limit = min(limit, ttl/10, 2*time.Second)
-	time.Sleep(limit/2 + time.Duration(conclaverand.Int63n(int64(limit/2))))
+	conclaveSleep(ctx, limit/2+time.Duration(conclaverand.Int63n(int64(limit/2))))
 	return 2 * limit
+}
+
+func conclaveSleep(ctx context.Context, delay time.Duration) {
+	timer := time.NewTimer(delay)
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+	case <-timer.C:
+	}
 }
 
 // Send repeats a request until it has a final status, for at most a minute.
@@ -171,13 +273,17 @@ func (c *Client) Send(ctx context.Context, method, route, body string, headers H
 // sendWithin tries all endpoints within half of ttl, in case some are frozen. Each further round waits twice
 // as long, in case all are slow. The server may delay its response by wait.
 func (c *Client) sendWithin(ctx context.Context, ttl, wait time.Duration, method, route, body string, headers Headers) Response {
-	count := max(2, len(c.endpoints))
+	count, outdated := max(2, len(c.endpoints)), 0
 	timeout := min(ttl/2/time.Duration(count), 10*time.Second)
 	for start, attempt, delay := time.Now(), 1, conclaveFirstDelay; ; attempt++ {
 		limited, cancel := context.WithTimeout(ctx, timeout+wait)
 		response := c.attempt(limited, method, route, body, headers, nil)
 		cancel()
-		if !response.temporary() || ctx.Err() != nil || time.Since(start) > time.Minute {
+		if response.outdated { // During an upgrade, another server may have the route.
+			outdated++
+		}
+		canRetry := response.temporary() || response.outdated && outdated < count
+		if !canRetry || ctx.Err() != nil || time.Since(start) > time.Minute {
 			return response
 		}
 		if attempt < count {
@@ -185,7 +291,7 @@ func (c *Client) sendWithin(ctx context.Context, ttl, wait time.Duration, method
 		} else if attempt%count == 0 {
 			timeout = min(2*timeout, 10*time.Second)
 		}
-		delay = conclaveBackOff(delay, ttl)
+		delay = conclaveBackOff(ctx, delay, ttl)
 	}
 }
 
@@ -216,6 +322,22 @@ func (c *Client) writeWithin(ctx context.Context, ttl time.Duration, method, rou
 	return response
 }
 
+// Get returns the value of a key and its ETag. If the key does not exist, both are empty.
+func (c *Client) Get(ctx context.Context, key string) (value, etag string, err error) {
+	response := c.Send(ctx, "GET", "keys?key="+url.QueryEscape(key), "", nil)
+	if response.OK() {
+		return response.Body, response.ETag, nil
+	} else if response.Code == "key-not-found" {
+		return "", "", nil
+	}
+	return "", "", response.errWithin(ctx)
+}
+
+// Put writes a key at most once. After an error, the write may have been applied.
+func (c *Client) Put(ctx context.Context, key, value string) error {
+	return c.Write(ctx, "PUT", "keys?key="+url.QueryEscape(key), value, nil).errWithin(ctx)
+}
+
 // ConclaveEntry is a key or a folder of a list.
 type ConclaveEntry struct {
 	Key, Value string
@@ -224,11 +346,7 @@ type ConclaveEntry struct {
 
 // ListKeys returns the keys of a prefix in order, at one revision. With a delimiter, it returns one level.
 func (c *Client) ListKeys(ctx context.Context, prefix, delimiter string) ([]ConclaveEntry, error) {
-	entries, response := c.listWithin(ctx, time.Hour, prefix, delimiter)
-	return entries, response.err()
-}
-
-func (c *Client) listWithin(ctx context.Context, ttl time.Duration, prefix, delimiter string) (entries []ConclaveEntry, _ Response) {
+	var entries []ConclaveEntry
 	query := url.Values{"prefix": {prefix}}
 	if delimiter != "" {
 		query.Set("delimiter", delimiter)
@@ -241,72 +359,76 @@ func (c *Client) listWithin(ctx context.Context, ttl time.Duration, prefix, deli
 			}
 			Next string
 		}
-		response := c.sendWithin(ctx, ttl, 0, "GET", "list?"+query.Encode(), "", nil)
+		response := c.Send(ctx, "GET", "list?"+query.Encode(), "", nil)
 		if response.Code == "page-expired" && restarts < 2 {
 			entries, restarts = nil, restarts+1
 		} else if !response.OK() {
-			return nil, response
+			return nil, response.errWithin(ctx)
 		} else if err := json.Unmarshal([]byte(response.Body), &page); err != nil {
-			return nil, Response{Body: err.Error()}
+			return nil, err
 		}
 		for _, one := range append(page.Keys, page.Folders...) {
 			entries = append(entries, ConclaveEntry{one.Key + string(one.KeyBase64), one.Value + string(one.ValueBase64), one.Revision})
 		}
 		if response.OK() && page.Next == "" {
 			conclaveslices.SortFunc(entries, func(a, b ConclaveEntry) int { return cmp.Compare(a.Key, b.Key) })
-			return entries, response
+			return entries, nil
 		}
 		query.Set("page", page.Next)
 	}
 }
 
-// Register keeps a key until ctx ends, and then deletes it.
+// Register is RegisterWithTTL with a TTL of 30 seconds.
 func (c *Client) Register(ctx context.Context, key, value string) {
-	c.keepKey(ctx, key, value, "", 30*time.Second, 3*time.Second)
+	_ = c.RegisterWithTTL(ctx, key, value, 30*time.Second)
 }
 
-func (c *Client) keepKey(ctx context.Context, key, value, etag string, ttl, interval time.Duration) {
-	for isDue := etag == ""; ctx.Err() == nil; isDue = true {
-		if isDue && (etag == "" || !c.renewKey(ctx, key, etag, ttl).OK()) {
-			if put := c.putExpiring(ctx, key, value, ttl, nil); put.OK() {
-				etag = put.ETag
-			} else if ctx.Err() == nil {
-				log.Print("cannot register: ", put.Body)
-			}
+// RegisterWithTTL keeps a key until ctx ends, and then deletes it. It writes the key again if it is lost,
+// and returns an error only if ttl is invalid.
+func (c *Client) RegisterWithTTL(ctx context.Context, key, value string, ttl time.Duration) error {
+	if err := conclaveCheckTTL(ttl); err != nil {
+		return err
+	}
+	query, etag := "?key="+url.QueryEscape(key), ""
+	for ; ctx.Err() == nil; conclaveSleep(ctx, min(ttl/3, 3*time.Second)) {
+		if etag != "" && c.sendWithin(ctx, ttl, 0, "POST", "renew"+query, "", Headers{"If-Match": etag}).OK() {
+			continue
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(interval):
+		route := fmt.Sprintf("keys%s&ttl=%d", query, ttl/time.Second)
+		if put := c.writeWithin(ctx, ttl, "PUT", route, value, nil); put.OK() {
+			etag = put.ETag
+		} else if ctx.Err() == nil {
+			log.Print("cannot register: ", put.Body)
 		}
 	}
 	if etag != "" {
-		c.removeKey(key, etag, ttl)
+		c.removeKey("keys"+query, Headers{"If-Match": etag}, ttl)
 	}
+	return nil
 }
 
-func (c *Client) putExpiring(ctx context.Context, key, value string, ttl time.Duration, conditions Headers) Response {
-	return c.writeWithin(ctx, ttl, "PUT", fmt.Sprintf("keys?key=%s&ttl=%d", url.QueryEscape(key), ttl/time.Second), value, conditions)
-}
-
-func (c *Client) renewKey(ctx context.Context, key, etag string, ttl time.Duration) Response {
-	return c.sendWithin(ctx, ttl, 0, "POST", "renew?key="+url.QueryEscape(key), "", Headers{"If-Match": etag})
+func conclaveCheckTTL(ttl time.Duration) error {
+	if ttl < time.Second || ttl%time.Second != 0 {
+		return fmt.Errorf("ttl must be a positive number of whole seconds, got %v", ttl)
+	}
+	return nil
 }
 
 // removeKey gives up after 5 to 60 seconds. The key then remains for its TTL, so a longer TTL gets more time.
-func (c *Client) removeKey(key, etag string, ttl time.Duration) {
+func (c *Client) removeKey(route string, headers Headers, ttl time.Duration) {
 	limit := min(max(ttl/6, 5*time.Second), time.Minute)
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	c.sendWithin(ctx, limit, 0, "DELETE", "keys?key="+url.QueryEscape(key), "", Headers{"If-Match": etag})
+	c.sendWithin(ctx, limit, 0, "DELETE", route, "", headers)
 }
 
 // ErrConclaveLockLost is the error of a write that was not applied because its lock is no longer held.
 var ErrConclaveLockLost = fmt.Errorf("the lock was lost or released")
 
-// ConclaveLock is a lock from RunLocked. Its writes are applied only while it is held.
+// ConclaveLock is a lock from RunLocked or Campaign. Its writes are applied only while it is held.
 type ConclaveLock struct {
-	Key    string
-	Token  int64 // The fencing token, which is higher for each holder.
+	Key    string // The holder's key in the queue.
+	Token  int64  // The fencing token, which is higher for each holder. It is the create revision of Key.
 	client *Client
 	held   context.Context
 	lose   func()
@@ -327,6 +449,7 @@ func (l *ConclaveLock) Write(ctx context.Context, method, route, body string, co
 	return response
 }
 
+// Put is like Client.Put. If the lock is not held, it returns ErrConclaveLockLost.
 func (l *ConclaveLock) Put(ctx context.Context, key, value string) error {
 	return l.Write(ctx, "PUT", "keys?key="+url.QueryEscape(key), value, nil).err()
 }
@@ -340,87 +463,110 @@ func (l *ConclaveLock) Delete(ctx context.Context, key string) error {
 }
 
 // RunLocked waits for a lock until ctx ends, and holds it while work runs. As soon as another client may hold
-// it, the context of work is canceled with the cause ErrConclaveLockLost.
+// it, the context of work is canceled with the cause ErrConclaveLockLost. The lock's value is HOST:PID.
 func (c *Client) RunLocked(ctx context.Context, key string, ttl time.Duration, work func(context.Context, *ConclaveLock) error) error {
-	if ttl < time.Second || ttl%time.Second != 0 {
-		return fmt.Errorf("ttl must be a positive number of whole seconds, got %v", ttl)
+	return c.Campaign(ctx, key, "", ttl, work)
+}
+
+// Campaign is RunLocked with a value, which Leader reports while work runs.
+func (c *Client) Campaign(ctx context.Context, name, value string, ttl time.Duration, work func(context.Context, *ConclaveLock) error) error {
+	if err := conclaveCheckTTL(ttl); err != nil {
+		return err
 	}
-	var ticket conclavesync.WaitGroup
-	defer ticket.Wait()
-	created, err := c.acquireKey(ctx, key, ttl, &ticket)
+	id := make([]byte, 16)
+	rand.Read(id)
+	route := fmt.Sprintf("locks?key=%s&id=%x", url.QueryEscape(name), id)
+	host, _ := os.Hostname()
+	granted, err := c.acquireLock(ctx, route, cmp.Or(value, fmt.Sprint(host, ":", os.Getpid())), ttl)
 	if err != nil {
-		return fmt.Errorf("cannot acquire the lock %s: %w", key, err)
+		c.removeKey(route, nil, 0) // Leaves the queue. A caller that has given up gets the shortest delay.
+		return fmt.Errorf("cannot acquire the lock %s: %w", name, err)
 	}
-	defer c.removeKey(key, created.ETag, ttl)
+	defer c.removeKey(route, nil, ttl)
 	// The renewals outlast ctx, because work may still be running.
 	held, endHold := context.WithCancel(context.Background())
 	ctx, cancel := context.WithCancelCause(ctx)
-	var token int64
-	fmt.Sscan(strings.Trim(created.ETag, `W/"`), &token)
-	lock := &ConclaveLock{key, token, c, held, func() { endHold(); cancel(ErrConclaveLockLost) }}
+	lock := &ConclaveLock{client: c, held: held, lose: func() { endHold(); cancel(ErrConclaveLockLost) }}
 	defer lock.lose()
-	go lock.renew(created, ttl)
+	key, token, _ := strings.Cut(granted.lock, "@")
+	lock.Key, _ = url.PathUnescape(key)
+	if _, err := fmt.Sscan(token, &lock.Token); err != nil {
+		return fmt.Errorf("cannot acquire the lock %s: Conclave-Lock is invalid: %q", name, granted.lock)
+	}
+	go lock.renew(route+"&token="+token, granted.expiry, ttl)
 	return work(ctx, lock)
 }
 
-// renew counts the TTL from when a request was sent. A timer signals its end, because a renewal can block.
-func (l *ConclaveLock) renew(created Response, ttl time.Duration) {
-	defer l.lose()
-	for last, sent := created, created.sent; l.held.Err() == nil && (last.OK() || last.temporary()); {
-		expiry := time.AfterFunc(time.Until(sent.Add(ttl)), l.lose)
-		select {
-		case <-l.held.Done():
-		case <-time.After(time.Until(sent.Add(ttl / 3))):
-			if last = l.client.renewKey(l.held, l.Key, created.ETag, ttl); last.OK() {
-				sent = last.sent
-			}
-		}
-		expiry.Stop()
-	}
-}
-
-// acquireKey creates the key, which alone grants the lock. Each waiter also has a ticket, and waits for the
-// previous one, so that a release wakes a single waiter. keeper is done when the ticket has been deleted.
-func (c *Client) acquireKey(ctx context.Context, key string, ttl time.Duration, keeper *conclavesync.WaitGroup) (Response, error) {
-	ctx, leave := context.WithCancel(ctx)
-	defer leave()
-	random := make([]byte, 16)
-	rand.Read(random)
-	ticket, isQueued, wait := fmt.Sprintf("%s.queue/%x", key, random), false, min(ttl, 30*time.Second)
+// acquireLock repeats one request. The server keeps the place in the queue for one TTL, and each request
+// resumes there. A wait lasts a third of the TTL, which leaves time to move away from a frozen server.
+func (c *Client) acquireLock(ctx context.Context, route, value string, ttl time.Duration) (Response, error) {
+	wait := min(max(ttl/3, time.Second), 30*time.Second).Truncate(time.Second)
+	route += fmt.Sprintf("&ttl=%d&wait=%d", ttl/time.Second, wait/time.Second)
 	for delay := conclaveFirstDelay; ctx.Err() == nil; {
-		entries, last := c.listWithin(ctx, ttl, key+".queue/", "")
-		conclaveslices.SortFunc(entries, func(a, b ConclaveEntry) int { return cmp.Compare(a.Revision, b.Revision) })
-		previous := key
-		for i := 0; i < len(entries) && entries[i].Key != ticket; i++ {
-			previous = entries[i].Key
-		}
-		route := "keys?key=" + url.QueryEscape(previous)
-		if last.OK() {
-			last = c.sendWithin(ctx, ttl, 0, "GET", route, "", nil)
-		}
-		if last.Code == "key-not-found" && previous == key {
-			if last = c.putExpiring(ctx, key, "", ttl, Headers{"If-None-Match": "*"}); last.OK() {
-				return last, nil
-			}
-		}
-		if !isQueued && (last.OK() || last.Status == 412 || last.Code == "key-not-found") {
-			if last = c.putExpiring(ctx, ticket, "", ttl, nil); last.OK() {
-				isQueued = true
-				keeper.Add(1)
-				go func() { defer keeper.Done(); c.keepKey(ctx, ticket, "", last.ETag, ttl, ttl/3) }()
-				continue
-			}
-		}
-		for isSame := last.OK(); isSame; isSame = last.Status == 304 {
-			last = c.sendWithin(ctx, ttl, wait, "GET", fmt.Sprintf("%s&wait=%d", route, wait/time.Second), "", Headers{"If-None-Match": last.ETag})
-		}
-		if last.temporary() || last.Status == 409 {
-			delay = conclaveBackOff(delay, ttl)
-		} else if !last.OK() && last.Status != 412 && last.Code != "key-not-found" {
+		switch last := c.sendWithin(ctx, ttl, wait, "PUT", route, value, nil); {
+		case last.OK() && time.Now().Before(last.expiry):
+			return last, nil
+		case last.Code == "lock-held":
+		case last.OK() || last.temporary() || last.Code == "lock-lost": // A lost place is taken again at the end.
+			delay = conclaveBackOff(ctx, delay, ttl)
+		default:
 			return last, last.err()
 		}
 	}
 	return Response{}, ctx.Err()
+}
+
+// renew signals the end of the TTL with a timer, because a renewal can block.
+func (l *ConclaveLock) renew(route string, expiry time.Time, ttl time.Duration) {
+	defer l.lose()
+	timer := time.AfterFunc(time.Until(expiry), l.lose)
+	defer timer.Stop()
+	for l.held.Err() == nil {
+		conclaveSleep(l.held, time.Until(expiry)-ttl/3*2)
+		if last := l.client.sendWithin(l.held, ttl, 0, "POST", route, "", nil); last.OK() {
+			expiry = last.expiry
+			timer.Reset(time.Until(expiry))
+		} else if !last.temporary() {
+			return
+		}
+	}
+}
+
+// Leader returns the value of an election's leader or a lock's holder, and whether there is one.
+func (c *Client) Leader(ctx context.Context, name string) (value string, exists bool, err error) {
+	response := c.Send(ctx, "GET", "locks?key="+url.QueryEscape(name), "", nil)
+	if response.OK() {
+		return response.Body, true, nil
+	} else if response.Code == "key-not-found" {
+		return "", false, nil
+	}
+	return "", false, response.errWithin(ctx)
+}
+
+// FollowLeader calls changed with the result of Leader, and again after each change, until ctx ends. It
+// outlasts outages, and can skip a leader whose term was short.
+func (c *Client) FollowLeader(ctx context.Context, name string, changed func(value string, exists bool)) error {
+	var wait time.Duration
+	for known := (Headers{}); ctx.Err() == nil; {
+		route := "locks?key=" + url.QueryEscape(name)
+		if wait > 0 {
+			route += fmt.Sprintf("&wait=%d", wait/time.Second)
+		}
+		switch last := c.sendWithin(ctx, time.Hour, wait, "GET", route, "", known); {
+		case last.temporary() || last.Status == 304:
+			continue
+		case last.OK():
+			known["If-None-Match"] = last.ETag
+			changed(last.Body, true)
+		case last.Code != "key-not-found":
+			return fmt.Errorf("cannot follow the leader of %s: %w", name, last.err())
+		case wait == 0 || len(known) > 0:
+			clear(known)
+			changed("", false)
+		}
+		wait = 15 * time.Second // With the timeout, a dead connection is noticed as soon as in Follow.
+	}
+	return ctx.Err()
 }
 
 // Follow calls changed with all keys of a prefix, and again after each change. It outlasts outages.
@@ -431,18 +577,23 @@ func (c *Client) Follow(prefix string, changed func(map[string]string)) error {
 // FollowWithStaleness also calls onStale with true when the last keys may be out of date, and with false when
 // changes arrive again.
 func (c *Client) FollowWithStaleness(prefix string, changed func(map[string]string), onStale func(bool)) error {
+	return c.FollowContext(context.Background(), prefix, changed, onStale)
+}
+
+// FollowContext is like FollowWithStaleness, but returns the error of ctx when that ends. onStale may be nil.
+func (c *Client) FollowContext(ctx context.Context, prefix string, changed func(map[string]string), onStale func(bool)) error {
 	draft, lastID, isStale := map[string]string{}, "", false
 	setStale := func(value bool) {
-		if isStale != value {
+		if isStale != value && onStale != nil {
 			isStale = value
 			onStale(value)
 		}
 	}
-	for delay := conclaveFirstDelay; ; delay = conclaveBackOff(delay, time.Hour) {
+	for delay := conclaveFirstDelay; ; delay = conclaveBackOff(ctx, delay, time.Hour) {
 		// Heartbeats arrive every 10 seconds, so a longer silence is a dead connection.
-		ctx, cancel := context.WithCancel(context.Background())
-		silence := time.AfterFunc(25*time.Second, cancel)
-		response := c.attempt(ctx, "GET", "events?prefix="+url.QueryEscape(prefix), "", Headers{"Last-Event-ID": lastID}, func(body io.Reader) {
+		stream, cancel := context.WithCancelCause(ctx)
+		silence := time.AfterFunc(25*time.Second, func() { cancel(os.ErrDeadlineExceeded) })
+		response := c.attempt(stream, "GET", "events?prefix="+url.QueryEscape(prefix), "", Headers{"Last-Event-ID": lastID}, func(body io.Reader) {
 			lines, event := bufio.NewReader(body), map[string]string{}
 			for line, err := lines.ReadString('\n'); err == nil; line, err = lines.ReadString('\n') {
 				silence.Reset(25 * time.Second)
@@ -476,8 +627,10 @@ func (c *Client) FollowWithStaleness(prefix string, changed func(map[string]stri
 			}
 		})
 		silence.Stop()
-		cancel()
-		if !response.temporary() {
+		cancel(nil)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		} else if !response.temporary() {
 			return fmt.Errorf("cannot follow %s: %s", prefix, response.Body)
 		}
 		setStale(true)

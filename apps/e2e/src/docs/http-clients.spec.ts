@@ -29,7 +29,7 @@ let responses: string[];
 let isRejected: (line: string) => boolean;
 /** When each request has arrived. */
 let arrivalsMs: number[];
-/** The keys for whose change a request has waited. */
+/** The IDs of the requests that have waited for a lock. */
 const awaited = new Set<string | null>();
 
 const proxy = createServer((incoming, outgoing) => {
@@ -37,13 +37,13 @@ const proxy = createServer((incoming, outgoing) => {
   arrivalsMs.push(performance.now());
   if (isRejected(`${method} ${url}`)) return void outgoing.writeHead(503).end();
   if (frozen.includes(url.charAt(1))) return;
-  if (url.includes('wait=')) awaited.add(new URLSearchParams(url.split('?')[1]).get('key'));
+  if (url.includes('wait=')) awaited.add(new URLSearchParams(url.split('?')[1]).get('id'));
   const sent = request(
     cluster.members[0]!.clientUrl + url.slice(2),
     { method, headers },
     (response) => {
       if (frozen.includes(url.charAt(1))) return void response.resume();
-      responses.push(`${response.statusCode} ${url}`);
+      responses.push(`${response.statusCode} ${method} ${url}`);
       pipeline(response, outgoing.writeHead(response.statusCode!, response.headers), () => {});
     },
   );
@@ -106,31 +106,36 @@ describe.each(LANGUAGES)('in %s', (language) => {
   /** Returns a check that the registration and the lock are renewed again, and have never expired. */
   async function serve(): Promise<() => Promise<void>> {
     start('serve');
-    await until('both keys exist', async () => (await admin.kv.count(prefix(''))) === 2);
+    await until('all keys exist', async () => (await admin.kv.count(prefix(''))) === 3);
     await Promise.all([printed('held'), printed('config 0')]);
     const { revision } = await admin.kv.list(prefix(''));
     return async () => {
       responses = [];
       await until(
         'both are renewed',
-        () => count(/^204.*renew.*jobs/) * count(/^204.*renew.*services/) > 0,
+        () => count(/^204 POST.*locks.*jobs/) * count(/^204.*renew.*services/) > 0,
       );
       expect((await admin.kv.list(prefix(''))).revision).toBe(revision);
       expect(driver.output).not.toContain('lost\n');
     };
   }
 
-  test(`${WAITERS} waiters get the lock in turn, with a few requests each`, async () => {
+  test(`${WAITERS} waiters get the lock in turn, with two requests each`, async () => {
     await admin.kv.put('jobs/count', '');
-    await admin.kv.put('jobs/lock', 'a holder without a ticket');
+    // The clients of release 0.6 hold a lock in this way.
+    const held = await fetch(`${cluster.members[0]!.clientUrl}/api/keys/jobs/lock?ttl=600`, {
+      method: 'PUT',
+      headers: { authorization: `Basic ${btoa('root:secret')}` },
+    });
+    expect(held.ok).toBe(true);
     start('queue');
-    await until('each waits for a different key', () => awaited.size >= WAITERS, 300_000);
+    await until('all are waiting', () => awaited.size >= WAITERS, 300_000);
     await admin.kv.delete('jobs/lock');
     await driver.ended;
     const { entries } = await admin.kv.list(prefix('jobs/'));
     expect(entries.map(({ key, value }) => [key, value.length])).toEqual([['jobs/count', WAITERS]]);
     expect(count(/^412/)).toBe(0);
-    expect(count(/^(?!304)/)).toBeLessThan(20 * WAITERS);
+    expect(count(/^(?!423).*locks/)).toBe(2 * WAITERS);
   });
 
   test('a holder that has not noticed its loss neither writes nor releases its successor', async () => {
@@ -175,7 +180,7 @@ describe.each(LANGUAGES)('in %s', (language) => {
     let endMs: number | undefined;
     isRejected = (line) =>
       line.startsWith('DELETE') &&
-      count(/^201/) > 0 &&
+      count(/^204 PUT/) > 0 &&
       performance.now() < (endMs ??= performance.now() + 6_000);
     await start('release').ended;
     expect([endMs, await admin.kv.get('jobs/lock')]).toEqual([expect.any(Number), null]);

@@ -232,7 +232,11 @@ async function checkHolders(site: Site): Promise<void> {
   }
   const { revision } = await site.admin.kv.put('jobs/last', '');
   const history = new History();
-  history.checkFencing(await changesUpTo(site, revision, 'jobs/'));
+  const changes = await changesUpTo(site, revision, 'jobs/');
+  // The drivers write elsewhere, because a key next to a ticket would join the queue.
+  history.checkFencing(
+    changes.map((one) => ({ ...one, key: one.key.replace('jobs/writes/', '') })),
+  );
   expect(history.violations).toEqual([]);
 }
 

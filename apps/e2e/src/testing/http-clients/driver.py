@@ -14,9 +14,10 @@ def compete():
     """Ignores the signal of a loss, so that only the lock's writes protect the key."""
     while True:
         with client.lock(LOCK, ttl=2) as lock, suppress(conclave.Error):
-            lock.put(f"{LOCK}.fenced/{lock.token}", "")
+            key = f"jobs/writes/{lock.key}.fenced/{lock.token}"
+            lock.put(key, "")
             time.sleep(0.5)
-            conclave.Lock(client, LOCK, lock.token).delete(f"{LOCK}.fenced/{lock.token}")
+            conclave.Lock(client, lock.key, lock.token).delete(key)
             report("wrote")
 
 
@@ -36,7 +37,7 @@ def lose():
                 report("held twice")
         except TimeoutError:
             report("timeout")
-        client.delete(LOCK)
+        client.delete(lock.key)
         client.put(LOCK, "successor")
         try:
             lock.put("jobs/late", "")
