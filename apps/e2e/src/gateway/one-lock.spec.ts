@@ -6,7 +6,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Client } from '@conclave/sdk';
-import { AuthService, Permission, PermissionType, prefixRange } from '@conclave/wire';
+import {
+  AuthService,
+  ClusterService,
+  MaintenanceService,
+  Permission,
+  PermissionType,
+  prefixRange,
+} from '@conclave/wire';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { type ProgramKind, buildWorker, runSdkWorker } from '../testing/lock-workers/workers.js';
 import { TestProcess, until } from '../testing/process.js';
@@ -24,10 +31,13 @@ type Kind = ProgramKind | 'sdk';
 
 let cluster: TestCluster;
 const clients: Client[] = [];
+/** Each worker leads a process group, because the shell scripts have children. */
+const groups: TestProcess[] = [];
 const file = (name: string): string => join(cluster.directory, name);
 
 afterEach(async () => {
   for (const client of clients.splice(0)) client.close();
+  for (const { exit, pid } of groups.splice(0)) if (exit === null) process.kill(-pid, 'SIGKILL');
   await cluster?.stop();
 });
 
@@ -81,8 +91,8 @@ async function startWorkers(kinds: readonly Kind[]): Promise<Map<string, Promise
       const client = sdk({ user: { name: 'app', password: 'secret' } });
       return runSdkWorker(client, name, cluster.directory, TTL_SECONDS);
     }
-    const worker = new TestProcess('env', ['-C', cluster.directory, ...command], env);
-    cluster.started.push(worker);
+    const worker = new TestProcess('setsid', ['env', '-C', cluster.directory, ...command], env);
+    groups.push(worker);
     if ((await worker.ended).code !== 0) throw new Error(`${name} has failed: ${worker.output}`);
   };
   return new Map(
@@ -130,7 +140,12 @@ test.each<[string, Kind[]]>([
     const done = until('each worker has had the lock', () => idle().length === 0, PROGRESS_MS);
     await Promise.race([finished, done.catch(() => expect(idle()).toEqual([]))]);
   };
-  const leader = async (): Promise<MemberSlot> => (await cluster.leader(10_000))!;
+  const leader = async (): Promise<MemberSlot> => {
+    const status = await admin.request(MaintenanceService.status, {});
+    const { members } = await admin.request(ClusterService.memberList, {});
+    const { name } = members.find(({ ID }) => ID === status.leader)!;
+    return cluster.members.find((member) => member.name === name)!;
+  };
 
   await everyoneWorks();
   for (const fault of [kill, freeze]) {

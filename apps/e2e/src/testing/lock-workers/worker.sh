@@ -27,7 +27,7 @@ increment() {
 
 if [ $# = 0 ]; then
   # etcdctl has no token for its command.
-  token=${CONCLAVE_LOCK_TOKEN:-$(api "list?prefix=$ETCD_LOCK_KEY" | sed 's/.*"revision":\([0-9]*\)}].*/\1/')}
+  token=${CONCLAVE_LOCK_TOKEN:-$(api "list?prefix=$ETCD_LOCK_KEY" | sed -n 's/.*"revision":\([0-9]*\)}].*/\1/p')}
   increment "?lock=$ETCD_LOCK_KEY@$token"
   exit
 fi

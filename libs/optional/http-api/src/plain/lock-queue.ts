@@ -1,8 +1,9 @@
 /**
  * The keys of a lock, and the reads and writes on them (ADR 45).
  *
- *     NAME/ID   A *ticket*: a place in etcd's queue. The ticket with the lowest create revision is first.
- *     NAME      The *marker*, which the first ticket creates with its own lease.
+ *     NAME/ID         A *ticket*: a place in etcd's queue. The one with the lowest create revision is first.
+ *     NAME            The *marker*, which the first ticket creates with its own lease.
+ *     NAME.queue/ID   A *legacy waiter*: a client of a release before 0.7, which then creates the marker.
  *
  * etcd's clients respect only the queue, and the clients of releases before 0.7 only the marker. A ticket
  * of this API therefore holds the lock once it has both. Each ticket has a lease of its own, which is never
@@ -42,6 +43,8 @@ export interface LockState {
   readonly position: Position;
   readonly first: KeyValue | undefined;
   readonly marker: KeyValue | undefined;
+  /** The oldest one. */
+  readonly legacyWaiter: KeyValue | undefined;
   /** The caller's ticket. */
   readonly ticket: KeyValue | undefined;
 }
@@ -70,11 +73,13 @@ export class LockQueue {
   readonly tickets: KeySelection;
   readonly #request: ApiRequest;
   readonly #prefix: ByteString;
+  readonly #legacyPrefix: ByteString;
 
   constructor(request: ApiRequest) {
     this.#request = request;
     this.marker = KeySelection.ofKey(request.key);
     this.#prefix = prefixOf(this.marker.key);
+    this.#legacyPrefix = `${toByteString(this.marker.key)}.queue/`;
     this.tickets = KeySelection.ofPrefix(this.#prefix);
   }
 
@@ -82,11 +87,14 @@ export class LockQueue {
   async read(id: string | null): Promise<LockState> {
     const keysOnly = id !== null;
     const keys = id === null ? [this.marker.key] : [this.marker.key, this.#keyOf(id)];
-    const ranges = [firstUnder(this.#prefix), ...keys.map((key) => RangeRequest.create({ key }))];
+    const oldest = [this.#prefix, this.#legacyPrefix].map(firstUnder);
+    const ranges = [...oldest, ...keys.map((key) => RangeRequest.create({ key }))];
     const success = ranges.map((range) => rangeOp({ ...range, keysOnly }));
     const response = await this.#request.caller.call(KvService.txn, { success });
-    const [first, marker, ticket] = ranges.map((_range, i) => rangeOf(response, i).kvs[0]);
-    return { position: positionOf(response), first, marker, ticket };
+    const [first, legacyWaiter, marker, ticket] = ranges.map(
+      (_range, i) => rangeOf(response, i).kvs[0],
+    );
+    return { position: positionOf(response), first, legacyWaiter, marker, ticket };
   }
 
   /**
@@ -100,10 +108,15 @@ export class LockQueue {
 
   /** Returns the key that `ticket` waits for, or undefined if it can create the marker. */
   async obstacle(state: LockState, ticket: KeyValue): Promise<KeyValue | undefined> {
-    if (state.first === undefined || equalBytes(state.first.key, ticket.key)) return state.marker;
+    const { first, marker, legacyWaiter } = state;
+    if (first === undefined || equalBytes(first.key, ticket.key)) {
+      // A legacy waiter needs several requests for the marker, and would lose every race for it.
+      const isOlder = (legacyWaiter?.createRevision ?? Infinity) < ticket.createRevision;
+      return marker ?? (isOlder ? legacyWaiter : undefined);
+    }
     const request = predecessorOf(this.#prefix, ticket.createRevision);
     // If all older keys are gone by now, a wait for the first one ends at once.
-    return (await this.#request.caller.call(KvService.range, request)).kvs[0] ?? state.first;
+    return (await this.#request.caller.call(KvService.range, request)).kvs[0] ?? first;
   }
 
   /**
@@ -119,7 +132,10 @@ export class LockQueue {
     const { caller, leases } = this.#request;
     const key = this.#keyOf(id);
     const ID = leaseIdOf(key, TTL, null);
-    const isFree = [{ ...createdAt(key, 0), ...prefixRange(this.#prefix) }, this.#hasNoMarker];
+    const areEmpty = [this.#prefix, this.#legacyPrefix].map((prefix) => ({
+      ...createdAt(key, 0),
+      ...prefixRange(prefix),
+    }));
     const enqueue = putOp(key, value, ID);
     const requestTxn = TxnRequest.create({ compare: [createdAt(key, 0)], success: [enqueue] });
     const failure: RequestOp[] = onlyIfFree
@@ -128,7 +144,11 @@ export class LockQueue {
     const success = [enqueue, putOp(this.marker.key, value, ID)];
     try {
       const granted = await caller.call(LeaseService.leaseGrant, { ID, TTL });
-      const response = await caller.call(KvService.txn, { compare: isFree, success, failure });
+      const response = await caller.call(KvService.txn, {
+        compare: [...areEmpty, this.#hasNoMarker],
+        success,
+        failure,
+      });
       if (response.succeeded)
         return { key, token: positionOf(response).revision, ttl: granted.TTL };
       const inner = response.responses[0]?.response;

@@ -157,6 +157,16 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(await send('POST', A)).toBe(LOST);
   });
 
+  test('it lets older waiters of those clients go first, but not newer ones', async () => {
+    await bench.send('PUT /api/keys/job.queue/older?ttl=3000');
+    expect(await send('PUT', A)).toBe(HELD);
+    const { reply } = await waiting(`PUT ${url(A, '&wait=60&ttl=3000')}`);
+    await bench.send('PUT /api/keys/job.queue/newer?ttl=3000');
+    expect(keys()).not.toContain('job');
+    await bench.send('DELETE /api/keys/job.queue/older');
+    expect((await bench.settle(reply)).outcome).toBe('204');
+  });
+
   test.each(['job', 'job/state'])('the permanent key %s is an error, not a wait', async (key) => {
     bench.put(key, 'data');
     expect(await send('PUT', B, '&wait=60')).toBe('409 no-ttl');
