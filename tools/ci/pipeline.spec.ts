@@ -1,4 +1,6 @@
+import { spawnSync } from 'node:child_process';
 import * as path from 'node:path';
+import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { TestWorkspace } from '../testing/workspace.js';
 import { ROOT, readText, writeAtomically } from '../workspace/files.js';
 import { DURATIONS_FOLDER, Pipeline, inPairs } from './pipeline.js';
@@ -59,6 +61,23 @@ test('commands that run in pairs count as one test each', async () => {
   const lines = ['true', 'exit 3', '[ "$A" = b ]'];
   await inPairs(lines, (line) => pipeline.concurrentCommand(line, { A: 'b' }));
   expect(pipeline.finish().summary).toMatch(/failed: exit 3\n2 passed, 1 failed, 0 skipped$/);
+});
+
+linuxOnly(test)('a concurrent command fails if there are no file descriptors for its pipes', () => {
+  const script = `require(${JSON.stringify(path.join(__dirname, '../run.cjs'))});
+    const { Pipeline } = require(${JSON.stringify(path.join(__dirname, 'pipeline.ts'))});
+    const fs = require('node:fs');
+    const pipeline = new Pipeline(process.cwd(), []);
+    const open = [];
+    console.log();
+    console.error();
+    try { for (;;) open.push(fs.openSync('/dev/null')); } catch { fs.closeSync(open.pop()); }
+    pipeline.concurrentCommand('true', {}).then(() => console.log(pipeline.finish().summary));`;
+  const args = ['-c', 'ulimit -n 200 && exec "$@"', 'sh', process.execPath, '-e', script];
+  expect(spawnSync('sh', args, { cwd: new TestWorkspace().root, encoding: 'utf8' })).toMatchObject({
+    stdout: expect.stringContaining('0 passed, 1 failed'),
+    stderr: expect.stringContaining('EMFILE'),
+  });
 });
 
 test('a concurrent command prints its output before it ends', async () => {

@@ -129,9 +129,12 @@ export class Pipeline {
     const label = `[${++this.#concurrentCommands}]`;
     process.stdout.write(`== ${label} ${name}\n`);
     const child = spawn('sh', ['-c', name], { cwd: this.root, env });
-    child.stdin.end();
-    for (const input of [child.stdout, child.stderr])
-      createInterface({ input }).on('line', (line) => process.stdout.write(`${label} ${line}\n`));
+    // Without free file descriptors, the child has no streams, and reports that as an error.
+    if (child.pid !== undefined) {
+      child.stdin.end();
+      for (const input of [child.stdout, child.stderr])
+        createInterface({ input }).on('line', (line) => process.stdout.write(`${label} ${line}\n`));
+    }
     await once(child, 'close').catch((error: Error) => console.error(`${label} ${error.message}`));
     this.#record(name, startMs, commandResult(name, child.exitCode === 0, file));
   }
