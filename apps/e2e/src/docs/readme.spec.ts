@@ -1,4 +1,4 @@
-/** Runs the README's script for bootstrapping a cluster by discovery, with only the ports replaced. */
+/** Runs the README's shell blocks, with only the ports replaced. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -8,7 +8,7 @@ import { freePorts } from '../testing/ports.js';
 import { TestProcess, bundle, runApp, startApp, until } from '../testing/process.js';
 
 /** Replaces each port with a free one. A port such as `${i}2379` becomes one free port per member. */
-async function withFreePorts(script: string): Promise<string> {
+async function withFreePorts(script: string, defaultPort: string): Promise<string> {
   const address = /(?<=127\.0\.0\.1:)(\$\{i\})?\d+/g;
   const documented = [...new Set(script.match(address))];
   const ports = await freePorts(3 * documented.length);
@@ -16,21 +16,23 @@ async function withFreePorts(script: string): Promise<string> {
     const offset = 3 * documented.indexOf(port);
     return perMember === undefined ? String(ports[offset]) : `\${ports[${offset} + i - 1]}`;
   });
-  // The script's conclavectl uses the default endpoint, which is the gateway.
-  const gatewayPort = ports[3 * documented.indexOf('2379')] as number;
   return [
     `ports=(${ports.join(' ')})`,
-    `export ETCDCTL_ENDPOINTS=127.0.0.1:${gatewayPort}`,
+    `export ETCDCTL_ENDPOINTS=127.0.0.1:${ports[3 * documented.indexOf(defaultPort)]}`,
     body,
   ].join('\n');
 }
 
-/** Passes the process IDs of the three members to `use`. */
+const DISCOVERY = codeBlocks('README.md', 'sh', 'Bootstrap a cluster by discovery').join('');
+
+/** Runs `blocks`, which end with the one for discovery, and passes the process IDs of their servers to `use`. */
 async function withCluster(
-  use: (pids: number[], directory: string) => Promise<void>,
+  blocks: string,
+  defaultPort: string,
+  use: (pids: number[], directory: string, stdout: string) => Promise<void> | void,
 ): Promise<void> {
-  const [block = ''] = codeBlocks('README.md', 'sh', 'Bootstrap a cluster by discovery');
-  const script = `${await withFreePorts(block)}\necho "script exited with $?; jobs" $(jobs -p)\nwait`;
+  const body = await withFreePorts(blocks, defaultPort);
+  const script = `${body}\necho "script exited with $?; jobs" $(jobs -p)\nwait`;
   const directory = mkdtempSync(join(tmpdir(), 'conclave-readme-'));
   symlinkSync(dirname(bundle('node')), join(directory, 'dist'));
   // The script leaves its servers running. A process group lets the test stop all of them.
@@ -44,10 +46,7 @@ async function withCluster(
       stdout: expect.stringContaining('script exited with 0'),
       started: ['n1', 'n2', 'n3'],
     });
-    await use(
-      (/; jobs (.*)/.exec(stdout)?.[1] ?? '').split(' ').slice(1, 4).map(Number),
-      directory,
-    );
+    await use((/; jobs (.*)/.exec(stdout)?.[1] ?? '').split(' ').map(Number), directory, stdout);
   } finally {
     if (shell.exit === null) process.kill(-shell.pid, 'SIGKILL');
     await shell.ended;
@@ -55,13 +54,30 @@ async function withCluster(
   }
 }
 
-test('the discovery script in the README starts three members and lists them', () =>
-  withCluster(async (pids) => expect(pids).toHaveLength(3)));
+/** Other tests run the blocks for npm and Docker. These servers take their ports instead. */
+const EARLIER_SERVERS = `node dist/conclave-discovery.js --listen-client-urls http://127.0.0.1:8087 --data-dir earlier &
+node dist/conclave-node.js --listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379 \\
+  --listen-peer-urls http://127.0.0.1:2380 --initial-advertise-peer-urls http://127.0.0.1:2380 &
+curl -sf --retry 60 --retry-delay 1 --retry-connrefused http://127.0.0.1:2379/readyz
+curl -s --retry 60 --retry-delay 1 --retry-connrefused http://127.0.0.1:8087/health >/dev/null
+`;
+
+test('the blocks work in order, while the earlier servers still run', () => {
+  const blocks = codeBlocks('README.md', 'sh')
+    .filter((block) => !/^(npm|docker) /m.test(block))
+    // A reader interrupts the stream of events.
+    .map((block) => block.replace(/^curl -N .*?'(?=\s+#)/m, '{ $& & } | grep -m 1 services/web/1'));
+  return withCluster(EARLIER_SERVERS + blocks.join(''), '2379', (pids, _directory, stdout) => {
+    expect(pids).toHaveLength(7);
+    expect(stdout).toMatch(/OK\ngreeting\nhello\nhello.*"value":"10\.0\.0\.5:8080"/s);
+  });
+});
 
 exhaustiveOnly(test)(
   'the emergency procedures work for that cluster',
   () =>
-    withCluster(async (pids, cwd) => {
+    withCluster(DISCOVERY, '2479', async (all, cwd) => {
+      const pids = all.slice(1, 4);
       const flags = pids.map((pid, i) => [
         ...readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').slice(2, -1),
         `--data-dir=${cwd}/n${i + 1}.etcd`,
