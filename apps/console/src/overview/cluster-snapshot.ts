@@ -6,6 +6,7 @@ import {
   type ClusterFacts,
   type MemberFacts,
   MetricsText,
+  type SeriesPrefix,
   type PrefixFacts,
   type RestartEvidence,
   UPGRADE_METRICS,
@@ -15,7 +16,7 @@ import type { ClientError } from '@conclave/sdk';
 import type { Member, ReportResponse } from '@conclave/wire';
 
 /** The names or name prefixes of all metrics that the overview and its checks read. */
-export const METRICS_READ = [
+export const METRICS_READ: SeriesPrefix[] = [
   ...UPGRADE_METRICS,
   'conclave_commit_delay_seconds',
   'conclave_archive_',
@@ -34,7 +35,8 @@ export const METRICS_READ = [
   'conclave_server_started_empty_timestamp_seconds',
   'conclave_standby_',
   'conclave_tls_',
-  'conclave_server_gateway',
+  'conclave_server_gateway_',
+  'conclave_server_gateways',
   'etcd_debugging_mvcc_compact_revision',
   'etcd_debugging_mvcc_keys_total',
   'etcd_debugging_mvcc_pending_events_total',

@@ -16,6 +16,7 @@ import {
   type MemberFacts,
   memberDisplayName,
 } from './facts.js';
+import type { NameAfter } from './metrics-text.js';
 import { listOf, plural } from './wording.js';
 
 const HOUR_S = 3_600;
@@ -60,9 +61,9 @@ export interface ContinuousBackup {
 export function continuousBackup(members: readonly MemberFacts[]): ContinuousBackup | null {
   const states = members.flatMap((one) => archiveState(one) ?? []);
   if (states.length === 0) return null;
-  const values = (name: string, labels = {}): number[] =>
+  const values = (name: NameAfter<'conclave_archive_'>, labels = {}): number[] =>
     members.map(({ metrics }) => metrics?.value(`conclave_archive_${name}`, labels) ?? 0);
-  const total = (name: string, labels = {}): number =>
+  const total = (name: NameAfter<'conclave_archive_'>, labels = {}): number =>
     values(name, labels).reduce((sum, count) => sum + count, 0);
   const verifiedS = Math.max(...values('verified_timestamp_seconds'));
   return {
@@ -202,7 +203,7 @@ function checkConfiguration(members: readonly MemberFacts[]): readonly Finding[]
 }
 
 function checkSharedStore(members: readonly MemberFacts[]): readonly Finding[] {
-  const atLeast = (name: string, seconds: number): readonly MemberFacts[] =>
+  const atLeast = (name: NameAfter<'conclave_archive_'>, seconds: number): readonly MemberFacts[] =>
     members.filter(({ metrics }) => (metrics?.value(`conclave_archive_${name}`) ?? 0) >= seconds);
   const [leader] = atLeast('current_seconds', CURRENT_S_MIN);
   const others = atLeast('unseen_seconds', UNSEEN_S_MIN).map(memberDisplayName);

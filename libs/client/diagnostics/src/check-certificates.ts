@@ -2,6 +2,7 @@
 import { escapeText } from '@conclave/base';
 import { RENEW_CERTIFICATES } from './advice/actions.js';
 import { type ClusterFacts, type Finding, memberDisplayName } from './facts.js';
+import type { SeriesName } from './metrics-text.js';
 import { plural } from './wording.js';
 
 const DAY_MS = 86_400_000;
@@ -32,7 +33,8 @@ const GATEWAY_ERRORS: Readonly<Record<string, Pick<Finding, 'level' | 'what' | '
 };
 
 export function checkCertificates({ members, nowMs }: ClusterFacts): readonly Finding[] {
-  const samplesOf = (name: string) => members.flatMap(({ metrics }) => metrics?.all(name) ?? []);
+  const samplesOf = (name: SeriesName) =>
+    members.flatMap(({ metrics }) => metrics?.all(name) ?? []);
   const expiries = samplesOf('conclave_server_gateway_certificate_expiry_seconds');
   const errors = samplesOf('conclave_server_gateway_tls_error');
   const gateways = new Set([...expiries, ...errors].map(({ labels }) => labels['gateway'] ?? ''));

@@ -3,6 +3,7 @@ import { FEED_STOP_REASONS, type FeedStopReason } from '@conclave/base';
 import { CLAIM_FEED, LIMIT_STREAM, RETIRE_FEED, SECURE_FEED } from './advice/actions.js';
 import { type Advice, advice } from './advice/advice.js';
 import type { ClusterFacts, Finding } from './facts.js';
+import type { SeriesName } from './metrics-text.js';
 import { usesTls } from './url-schemes.js';
 
 /** The alert rules have the same thresholds. A failover of the publisher or of NATS takes less. */
@@ -46,7 +47,7 @@ const STOPS: Readonly<Record<FeedStopReason, readonly [cause: string, cure: Advi
   ],
 };
 
-type Highest = (name: string, labels?: Record<string, string>) => number;
+type Highest = (name: SeriesName, labels?: Record<string, string>) => number;
 
 export function checkFeed(facts: ClusterFacts): readonly Finding[] {
   // A member without a leader cannot see the publisher, and has its own finding.

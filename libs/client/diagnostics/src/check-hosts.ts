@@ -95,7 +95,7 @@ function checkResources(one: MemberFacts): readonly Finding[] {
 /** Returns a lower bound for the p99, and the period that it covers. */
 function p99LowerBound(
   metrics: MetricsText,
-  [recent, sinceStart]: readonly [string, string],
+  [recent, sinceStart]: typeof FSYNC | typeof LOOP,
 ): { readonly seconds: number; readonly when: string } {
   const seconds = metrics.value(recent);
   if (seconds !== null) return { seconds, when: 'last 10 min' };

@@ -17,6 +17,7 @@ import { checkDiscovery } from './check-discovery.js';
 import { checkStateMemory, lowStateMemory } from './check-state-memory.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { mostCurrent, parseStatusErrors } from './member-state.js';
+import type { NameAfter } from './metrics-text.js';
 import { formatBinaryBytes, plural } from './wording.js';
 
 const QUOTA_WARNING_FRACTION = 0.8;
@@ -210,7 +211,8 @@ function checkCounts({ members, leases }: ClusterFacts): readonly Finding[] {
     });
   }
   for (const one of members) {
-    const of = (name: string): number => one.metrics?.value(`etcd_debugging_mvcc_${name}`) ?? 0;
+    const of = (name: NameAfter<'etcd_debugging_mvcc_'>): number =>
+      one.metrics?.value(`etcd_debugging_mvcc_${name}`) ?? 0;
     const [watches, slow] = [of('watcher_total'), of('slow_watcher_total')];
     const waiting = of('pending_events_total');
     if (watches >= WATCHES_MANY) {

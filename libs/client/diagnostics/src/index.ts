@@ -72,7 +72,7 @@ export type { RecoveryStep, StepTarget } from './recovery/recovery-steps.js';
 export { type ListedMember, surveyFindings } from './recovery/situation.js';
 export { type DiscoveryState, discoveryState, discoveryText } from './discovery-state.js';
 export { type GatewayRow, gatewayRelease, gatewayRows } from './gateway-rows.js';
-export { MetricsText } from './metrics-text.js';
+export { MetricsText, type SeriesName, type SeriesPrefix } from './metrics-text.js';
 export {
   type LearnerProgress,
   applyLag,

@@ -31,7 +31,7 @@ export function standbyLag(
   all: readonly WithMetrics[],
 ): { entries: number; seconds: number } | null {
   const labels = { member_id: hexId(id) };
-  const [entries, seconds = 0] = ['entries', 'seconds'].map(
+  const [entries, seconds = 0] = (['entries', 'seconds'] as const).map(
     (unit) =>
       all.flatMap(({ metrics }) => metrics?.value(`conclave_standby_lag_${unit}`, labels) ?? [])[0],
   );

@@ -1,4 +1,21 @@
 /** Parses the Prometheus text format. */
+import type { MetricName } from '@conclave/base';
+
+/** The name of a sample. A name that is not in the metric catalogue fails to compile. */
+export type SeriesName = MetricName | `${MetricName<'histogram'>}_${'bucket' | 'count' | 'sum'}`;
+
+type Prefixes<Name> = Name extends `${infer Head}_${infer Rest}`
+  ? `${Head}_${'' | Prefixes<Rest>}`
+  : never;
+
+/** A name, or the first words of some names, with which a member selects the metrics to send. */
+export type SeriesPrefix = SeriesName | Prefixes<MetricName>;
+
+/** The rest of the names that begin with `Prefix`. */
+export type NameAfter<
+  Prefix extends string,
+  Name = SeriesName,
+> = Name extends `${Prefix}${infer Rest}` ? Rest : never;
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -36,19 +53,19 @@ export class MetricsText {
   }
 
   /** Returns all samples of a metric. */
-  all(name: string): readonly Sample[] {
+  all(name: SeriesName): readonly Sample[] {
     return this.#samples.get(name) ?? [];
   }
 
   /** Returns the first sample that has the given labels, or null. */
-  value(name: string, labels: Labels = {}): number | null {
+  value(name: SeriesName, labels: Labels = {}): number | null {
     const matches = (sample: Sample): boolean =>
       Object.entries(labels).every(([label, labelValue]) => sample.labels[label] === labelValue);
     return this.all(name).find(matches)?.value ?? null;
   }
 
   /** Returns a label of an info metric such as `etcd_server_version`. */
-  label(name: string, label: string): string | null {
+  label(name: SeriesName, label: string): string | null {
     return this.all(name).find(({ value }) => value === 1)?.labels[label] ?? null;
   }
 
@@ -56,7 +73,7 @@ export class MetricsText {
    * Returns the lower bound of the histogram bucket that contains the quantile, or null if there
    * are too few observations.
    */
-  quantileLowerBound(name: string, quantile: number): number | null {
+  quantileLowerBound(name: MetricName<'histogram'>, quantile: number): number | null {
     const buckets = this.all(`${name}_bucket`);
     const count = this.value(`${name}_count`) ?? 0;
     if (count < SAMPLES_MIN) return null;

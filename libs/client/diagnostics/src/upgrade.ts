@@ -5,10 +5,10 @@ import { advice } from './advice/advice.js';
 import { type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { isStandby } from './member-state.js';
 import { listOf, plural } from './wording.js';
-import type { MetricsText } from './metrics-text.js';
+import type { MetricsText, SeriesName, SeriesPrefix } from './metrics-text.js';
 
 /** The prefixes of the metrics from which the status is derived. */
-export const UPGRADE_METRICS = [
+export const UPGRADE_METRICS: SeriesPrefix[] = [
   'conclave_build_info',
   'conclave_cluster_feature_number',
   'conclave_standby_',
@@ -44,7 +44,7 @@ export interface UpgradeStatus {
 }
 
 export function upgradeStatus(members: readonly UpgradeMember[]): UpgradeStatus {
-  const values = (name: string, of = members): number[] =>
+  const values = (name: SeriesName, of = members): number[] =>
     of.flatMap(({ metrics }) => metrics?.value(name) ?? []);
   const numbers = values('conclave_cluster_feature_number');
   const feature = numbers.length === 0 ? null : Math.max(...numbers);

@@ -15,6 +15,7 @@ import {
   memberDisplayName,
   roundToTenth,
   formatBinaryBytes,
+  type SeriesName,
 } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { InsightService } from '@conclave/wire';
@@ -38,7 +39,10 @@ export interface TopSample {
 const ROWS_MAX = 100;
 const FORWARD_TIMEOUT_MS = 2_000;
 /** Bytes sent to clients and to gateways. Older members export only the first. */
-const SENT = ['etcd_network_client_grpc_sent_bytes_total', 'conclave_gateway_sent_bytes_total'];
+const SENT: SeriesName[] = [
+  'etcd_network_client_grpc_sent_bytes_total',
+  'conclave_gateway_sent_bytes_total',
+];
 
 export async function takeSample(
   endpoints: Endpoints,
@@ -109,7 +113,7 @@ export function viewOf(now: TopSample, before: TopSample | null): TopView {
 function memberRow(one: MemberFacts, before: TopSample | null, seconds: number): MemberRow {
   const { member, metrics, status } = one;
   const old = before?.members.find((other) => other.member.ID === member.ID)?.metrics ?? null;
-  const rate = (...names: readonly string[]): number | null => {
+  const rate = (...names: readonly SeriesName[]): number | null => {
     const [to, from] = [sumOf(metrics, names), sumOf(old, names)];
     // Counters reset when a member restarts.
     const isKnown = to !== null && from !== null && to >= from && seconds > 0;
@@ -127,7 +131,7 @@ function memberRow(one: MemberFacts, before: TopSample | null, seconds: number):
 }
 
 /** Returns null if none of the metrics exists. */
-function sumOf(metrics: MetricsText | null, names: readonly string[]): number | null {
+function sumOf(metrics: MetricsText | null, names: readonly SeriesName[]): number | null {
   const known = names.flatMap((name) => metrics?.value(name) ?? []);
   return known.length === 0 ? null : known.reduce((sum, value) => sum + value, 0);
 }
