@@ -14,6 +14,12 @@ function parse(text: string): ReturnType<typeof parseDeclaration> {
   });
 }
 
+test('a non-breaking space that breaks the syntax is named', () => {
+  expect(parse('keys:\n  a: 1\n  b:\u00a02\n  c: 3\n')).toEqual([
+    expect.stringContaining('line 3, column 5 has a non-breaking space'),
+  ]);
+});
+
 test('values keep their text, and root always has its role', () => {
   const text =
     '\ufeffusers:\r\n  root: { passwordFile: secret }\r\n  ann:\r\nkeys: { a: 1.10, b: no, 007: "", __proto__: 0x1f }';

@@ -36,6 +36,13 @@ test('a config file overrides all flags and environment variables', () => {
   });
 });
 
+test('a non-breaking space is named if it breaks the syntax, and is accepted in a value', () => {
+  expect(loadError('name:\u00a0a\nmax-txn-ops: 5\n')).toContain(
+    'line 1, column 6 has a non-breaking space',
+  );
+  expect(config('name: a\u00a0b\n').name).toBe('a\u00a0b');
+});
+
 test.each(['help', 'help-all', 'version'])('--%s applies with a config file too', (what) => {
   expect(load('name: a', [`--${what}`])).toEqual({ type: 'show', what });
 });

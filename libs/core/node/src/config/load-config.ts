@@ -22,7 +22,7 @@ import {
   showRequest,
   withLogFormat,
 } from '@conclave/process';
-import { fileText } from '@conclave/base';
+import { describeOddSpace, fileText } from '@conclave/base';
 import { isMap, isScalar, parseAllDocuments } from 'yaml';
 import {
   ALIASES,
@@ -261,7 +261,11 @@ function parseYaml(text: string, warnings: string[]): Mapping | string | null {
   const first = documents[0];
   if (first === undefined) return {};
   const problem = first.errors[0];
-  if (problem !== undefined) return (problem.message.split('\n')[0] as string).replace(/:$/, '');
+  if (problem !== undefined) {
+    const message = (problem.message.split('\n')[0] as string).replace(/:$/, '');
+    const cause = describeOddSpace(text, ...problem.pos);
+    return cause === null ? message : `${message}; ${cause}`;
+  }
   if (documents.length > 1) {
     warnings.push('config file: ignoring all YAML documents after the first');
   }
