@@ -84,6 +84,8 @@ describe.each(SERVERS)('on a %s', (server) => {
       ['GET', { 'if-none-match': '""' }, '200'],
       ['GET', { 'if-none-match': '' }, '200'],
       ['GET', { 'if-none-match': '"05", "4,5,6"' }, '200'],
+      ['GET', { 'if-none-match': ', ,' }, '200'],
+      ['PUT', { 'if-match': ', ,' }, '400 invalid-request'],
       ['GET', { 'if-none-match': ', "x",, W/"5" ,' }, '304'],
       ['PUT', { 'if-match': '"4", "6"' }, '412 precondition-failed'],
       ['PUT', { 'if-match': '"4", "5"', 'if-none-match': '"9", "5"' }, '412 precondition-failed'],

@@ -213,7 +213,7 @@ describe.each(SERVERS)('on a %s', (server) => {
   test('a stopping server sends its waiters elsewhere, and leaves their places', async () => {
     await send('PUT', A, '&ttl=3000');
     const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
-    bench.endpoints.shutdown(5_000, () => {});
+    void bench.shutdown();
     expect((await bench.settle(reply)).outcome).toBe('503 unavailable');
     expect(keys()).toContain(`job/${B}`);
   });

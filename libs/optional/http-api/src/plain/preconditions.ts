@@ -83,7 +83,7 @@ function parseTags(name: string, text: string | undefined, isRead: boolean): Tag
   if (text === '*') return text;
   const pattern = name === 'If-None-Match' && !isRead ? REVISIONS_PATTERN : TAGS_PATTERN;
   // An empty list is valid, but in a write it is probably an unset variable.
-  if (!pattern.test(text) && !(isRead && text === ''))
+  if (!pattern.test(text) && !(isRead && /^[ \t,]*$/.test(text)))
     throw invalidValue(name, `* or 1 to ${ENTITY_TAGS_MAX} ETags, such as "12", "15"`, text);
   return (text.match(TAG) ?? []).flatMap((tag) => OWN_TAG.exec(tag)?.[1] ?? []).map(Number);
 }

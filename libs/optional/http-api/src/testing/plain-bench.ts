@@ -34,6 +34,7 @@ export class PlainBench {
   readonly calls: string[] = [];
   endpoints!: ClientEndpoints;
   port = 0;
+  #shutdown: Promise<void> | undefined;
   readonly #agent = new Agent({ keepAlive: true });
 
   private constructor() {
@@ -140,7 +141,11 @@ export class PlainBench {
   /** A lease cleanup outlives its request. Without virtual time, its call would run until its timeout. */
   close(): Promise<void> {
     this.#agent.destroy();
-    return this.settle(new Promise((resolve) => this.endpoints.shutdown(5_000, resolve)));
+    return this.settle(this.shutdown());
+  }
+
+  shutdown(): Promise<void> {
+    return (this.#shutdown ??= new Promise((resolve) => this.endpoints.shutdown(5_000, resolve)));
   }
 }
 
