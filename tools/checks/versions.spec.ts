@@ -15,6 +15,7 @@ test('reports each file with an old version until the version is propagated', ()
       'libs/test-support/testkit/package.json',
       'apps/cli/package.json',
       'libs/core/platform/process/src/version.ts',
+      'libs/client/python/pyproject.toml',
       'deploy/helm/Chart.yaml, version',
       'deploy/helm/Chart.yaml, appVersion',
       'package-lock.json, ""',

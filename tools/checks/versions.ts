@@ -1,6 +1,7 @@
 /**
- * Keeps the root's version in every package, in the lock file, in the Helm chart and in the programs.
- * Also checks that packages are tested with the same native dependencies that the root installs.
+ * Keeps the root's version in every package, in the lock file, in the Helm chart, in the Python
+ * client and in the programs. Also checks that packages are tested with the same native dependencies that
+ * the root installs.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -12,6 +13,8 @@ import { type Manifest, readPackages } from '../workspace/packages.js';
 const VERSION_FILE = 'libs/core/platform/process/src/version.ts';
 const VERSION_LITERAL = /(?<=CONCLAVE_VERSION = ')[^']*(?=')/;
 const RELEASE_HEADING = /^## (\S+) \(feature number (\d+)\)$/m;
+const PYTHON_FILE = 'libs/client/python/pyproject.toml';
+const PYTHON_VERSION = /(?<=^version = ")[^"]*/m;
 const CHART_FILE = 'deploy/helm/Chart.yaml';
 const CHART_VERSIONS = /^(version|appVersion): (.*)$/gm;
 
@@ -29,6 +32,7 @@ export function checkVersions(root: string): string[] {
     }
   }
   compare(`${VERSION_FILE}:`, VERSION_LITERAL.exec(readText(root, VERSION_FILE))?.[0]);
+  compare(`${PYTHON_FILE}:`, PYTHON_VERSION.exec(readText(root, PYTHON_FILE))?.[0]);
   for (const [, field, found] of readText(root, CHART_FILE).matchAll(CHART_VERSIONS)) {
     compare(`${CHART_FILE}, ${field}:`, found);
   }
@@ -62,6 +66,7 @@ export function propagateVersion(root: string): void {
     write(`${directory}/package.json`, formatJson({ ...manifest, version }));
   }
   write(VERSION_FILE, readText(root, VERSION_FILE).replace(VERSION_LITERAL, version));
+  write(PYTHON_FILE, readText(root, PYTHON_FILE).replace(PYTHON_VERSION, version));
   write(CHART_FILE, readText(root, CHART_FILE).replace(CHART_VERSIONS, `$1: ${version}`));
   const lock = readJson<LockFile>(root, 'package-lock.json');
   lock.version = version;

@@ -3,6 +3,7 @@ import { NEWEST_NATS } from '../../apps/e2e/src/testing/feed/nats-releases.js';
 import { UsageError, messageOf } from '../command.js';
 import { ROOT } from '../workspace/files.js';
 import { installCheckers } from './checkers.js';
+import { installClientTools } from './clients.js';
 import { installEtcd } from './etcd.js';
 import { GateRecord } from './gate-record.js';
 import { GATE_PARTS } from './gate.js';
@@ -17,6 +18,7 @@ function installPrograms(pipeline: Pipeline, { needsAllPrograms }: Selection): v
   pipeline.once('install Debian packages', installDebianPackages);
   pipeline.once('install conda-forge packages', installCondaPackages);
   if (needsAllPrograms) pipeline.once('install Schemathesis', installSchemathesis);
+  pipeline.once('install the tools for the clients', installClientTools);
   pipeline.once('build etcd', () => installEtcd(needsAllPrograms));
   pipeline.once('build NATS', () => installNats(NEWEST_NATS));
   pipeline.once('build the checkers', installCheckers);

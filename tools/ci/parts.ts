@@ -1,6 +1,7 @@
 /** The parts of `.ci/run`. Each can run alone, and together they must take less than 30 minutes on two cores. */
 import * as path from 'node:path';
 import { ROOT, listFiles } from '../workspace/files.js';
+import { checkClients } from './clients.js';
 import { GATE_FILES } from './gate-files.js';
 import {
   OLDEST_NODE,
@@ -133,6 +134,11 @@ export const PARTS: readonly Part[] = [
     name: 'unit',
     summary: `npm test with the slow tests, except for the gate's, on Node.js ${OLDEST_NODE}`,
     run: (pipeline) => pipeline.checkAndTest(useNode(pipeline, OLDEST_NODE)),
+  },
+  {
+    name: 'clients',
+    summary: 'The linters and the unit tests of the Python, Go and shell clients',
+    run: checkClients,
   },
   {
     name: 'simulation',

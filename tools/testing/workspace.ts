@@ -14,6 +14,7 @@ export class TestWorkspace {
     this.write('docs/internals/architecture.md', '| `ws`, `@scope/*` | `lodash` | Reason |\n');
     this.write('CHANGELOG.md', `## 1.2.3 (feature number ${FEATURE_SUPPORTED})\n`);
     this.write('deploy/helm/Chart.yaml', 'apiVersion: v2\nversion: 1.2.3\nappVersion: 1.2.3\n');
+    this.write('libs/client/python/pyproject.toml', 'version = "1.2.3"\n');
     this.addPackage('libs/core/base');
     this.addPackage('libs/core/raft', { '@conclave/base': '*' });
     this.addPackage('libs/core/platform/process', { '@conclave/raft': '*', ws: '8.0.0' });

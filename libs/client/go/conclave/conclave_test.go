@@ -1,0 +1,268 @@
+//go:build go1.22
+
+// These tests use scripted servers. The end-to-end suite runs the client against real ones.
+
+package conclave
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// The signatures of release 0.6.
+var (
+	_ func() (*Client, error) = NewClient
+	_ interface {
+		Send(ctx context.Context, method, route, body string, headers Headers) Response
+		Write(ctx context.Context, method, route, body string, conditions Headers) Response
+		ListKeys(ctx context.Context, prefix, delimiter string) ([]ConclaveEntry, error)
+		Register(ctx context.Context, key, value string)
+		RunLocked(context.Context, string, time.Duration, func(context.Context, *ConclaveLock) error) error
+		Follow(prefix string, changed func(map[string]string)) error
+		FollowWithStaleness(prefix string, changed func(map[string]string), onStale func(bool)) error
+	} = &Client{}
+	_ = Response{Status: 200, ETag: "", Body: "", Code: "", WriteIDTime: 0} == Response{}
+)
+
+const longTTL = 600 * time.Second
+
+type reply = http.HandlerFunc
+
+func respond(status int, body string, headers ...string) reply {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		for i := 0; i < len(headers); i += 2 {
+			w.Header().Set(headers[i], headers[i+1])
+		}
+		w.WriteHeader(status)
+		io.WriteString(w, body)
+	}
+}
+
+func reject(status int, code string) reply { return respond(status, `{"code":"`+code+`"}`) }
+
+func grant(ttl string) reply {
+	return respond(204, "", "Conclave-TTL", ttl, "Conclave-Lock", "a%20b/id@7")
+}
+
+func frozen(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
+
+// canceling ends a context while its request is in progress.
+func canceling(cancel func()) reply {
+	return func(w http.ResponseWriter, r *http.Request) { cancel(); frozen(w, r) }
+}
+
+var done, clusterTime = respond(204, ""), respond(409, `{"writeIdTime":1800000000000}`)
+
+type request struct {
+	*http.Request
+	body string
+}
+
+type server struct {
+	*httptest.Server
+	mutex    sync.Mutex
+	requests []request
+}
+
+// serveAt sends the replies in order, and then 204.
+func serveAt(t *testing.T, address string, script ...reply) *server {
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &server{}
+	handler := reply(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		s.mutex.Lock()
+		next := append(slices.Clip(script), done)[min(len(s.requests), len(script))]
+		s.requests = append(s.requests, request{r, string(body)})
+		s.mutex.Unlock()
+		next(w, r)
+	})
+	s.Server = &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler}}
+	s.Start()
+	t.Cleanup(s.Close)
+	return s
+}
+
+func serve(t *testing.T, script ...reply) *server { return serveAt(t, "127.0.0.1:0", script...) }
+
+func (s *server) each(field func(request) string) (values []string) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	for _, one := range s.requests {
+		values = append(values, field(one))
+	}
+	return values
+}
+
+func (s *server) methods() string {
+	return strings.Join(s.each(func(r request) string { return r.Method }), " ")
+}
+
+func (s *server) parameter(name string) []string {
+	return s.each(func(r request) string { return r.URL.Query().Get(name) })
+}
+
+func connect(t *testing.T, urls ...string) (*Client, context.Context, func()) {
+	t.Setenv("ENDPOINTS", strings.Join(urls, ","))
+	client, err := NewClient()
+	expect(t, err, nil)
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second) // Only a failing test waits.
+	t.Cleanup(cancel)
+	return client, ctx, cancel
+}
+
+func expect(t *testing.T, actual, expected any) {
+	t.Helper()
+	if fmt.Sprint(actual) != fmt.Sprint(expected) {
+		t.Fatalf("got %v, expected %v", actual, expected)
+	}
+}
+
+func idle(context.Context, *ConclaveLock) error { return nil }
+
+func untilLost(ctx context.Context, _ *ConclaveLock) error { <-ctx.Done(); return context.Cause(ctx) }
+
+func TestFreeLockTakesTwoRequestsAndNamesItsHolder(t *testing.T) {
+	s := serve(t, grant("600"), done, grant("600"))
+	client, ctx, _ := connect(t, s.URL)
+	expect(t, client.RunLocked(ctx, "a b", longTTL, func(ctx context.Context, lock *ConclaveLock) error {
+		expect(t, []any{lock.Key, lock.Token}, "[a b/id 7]")
+		return ctx.Err()
+	}), nil)
+	expect(t, client.Campaign(ctx, "a b", "me", longTTL, idle), nil)
+	host, _ := os.Hostname()
+	expect(t, s.methods(), "PUT DELETE PUT DELETE")
+	expect(t, s.each(func(r request) string { return r.body }), []any{fmt.Sprint(host, ":", os.Getpid()), "", "me", ""})
+	expect(t, len(slices.Compact(s.parameter("id"))), 2)
+}
+
+func TestWaiterKeepsItsIDOnEveryServer(t *testing.T) {
+	first := serve(t, reject(423, "lock-held"), reject(503, "unavailable"))
+	second := serve(t, reject(409, "lock-lost"), grant("0"), grant("600"))
+	client, ctx, _ := connect(t, first.URL, second.URL)
+	expect(t, client.RunLocked(ctx, "a", 30*time.Second, idle), nil)
+	expect(t, second.methods(), "PUT PUT PUT DELETE")
+	expect(t, first.parameter("wait"), "[10 10]")
+	expect(t, len(slices.Compact(append(first.parameter("id"), second.parameter("id")...))), 1)
+}
+
+func TestWaiterThatGivesUpLeavesTheQueue(t *testing.T) {
+	ctx, cancel := context.WithCancel(context.Background())
+	s := serve(t, canceling(cancel))
+	client, _, _ := connect(t, s.URL)
+	expect(t, errors.Is(client.RunLocked(ctx, "a", longTTL, nil), context.Canceled), true)
+	expect(t, s.methods(), "PUT DELETE")
+}
+
+func TestLockIsLostWhenTheGrantedTTLEnds(t *testing.T) {
+	renewalsHang := func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == "POST" {
+			frozen(w, r)
+		}
+	}
+	client, ctx, _ := connect(t, serve(t, grant("2"), renewalsHang, renewalsHang, renewalsHang).URL)
+	expect(t, client.RunLocked(ctx, "a", longTTL, untilLost), ErrConclaveLockLost)
+}
+
+func TestRejectedRenewalEndsTheLock(t *testing.T) {
+	s := serve(t, grant("300"), grant("300"), reject(409, "lock-lost"))
+	client, ctx, _ := connect(t, s.URL)
+	expect(t, client.RunLocked(ctx, "a", longTTL, untilLost), ErrConclaveLockLost)
+	expect(t, s.methods(), "PUT POST POST DELETE")
+	expect(t, s.parameter("token"), []string{"", "7", "7", ""})
+}
+
+func TestOlderServerIsAnErrorUnlessAnotherHasTheRoute(t *testing.T) {
+	old := httptest.NewServer(reject(404, "route-not-found"))
+	defer old.Close()
+	client, ctx, _ := connect(t, old.URL)
+	_, _, err := client.Leader(ctx, "a")
+	for _, err := range []error{err, client.RunLocked(ctx, "a", longTTL, nil), client.FollowLeader(ctx, "a", nil)} {
+		expect(t, strings.Contains(fmt.Sprint(err), "0.7 or later"), true)
+	}
+	client, ctx, _ = connect(t, old.URL, serve(t, grant("600")).URL)
+	expect(t, client.RunLocked(ctx, "a", longTTL, idle), nil)
+}
+
+func TestFollowerReceivesEachLeaderOnce(t *testing.T) {
+	ctx, cancel := context.WithCancel(context.Background())
+	none := reject(404, "key-not-found")
+	s := serve(t, none, none, respond(200, "a", "ETag", "1"), respond(304, ""), none, none, canceling(cancel))
+	client, _, _ := connect(t, s.URL)
+	var seen []any
+	err := client.FollowLeader(ctx, "e", func(value string, exists bool) { seen = append(seen, value, exists) })
+	expect(t, append(seen, err), []any{"", false, "a", true, "", false, context.Canceled})
+	tags := s.each(func(r request) string { return r.Header.Get("If-None-Match") })
+	expect(t, tags, []string{"", "", "", "1", "1", "", ""})
+}
+
+func TestGetAndPut(t *testing.T) {
+	s := serve(t, respond(200, "v", "ETag", "1"), reject(404, "key-not-found"), reject(404, "route-not-found"), clusterTime)
+	client, ctx, _ := connect(t, s.URL)
+	for _, expected := range []string{"v,1,false", ",,false", ",,true"} {
+		value, etag, err := client.Get(ctx, "a#b")
+		expect(t, fmt.Sprintf("%s,%s,%t", value, etag, err != nil), expected)
+	}
+	expect(t, client.Put(ctx, "a#b", "w"), nil)
+	expect(t, slices.Compact(s.parameter("key")), "[a#b]")
+	expect(t, s.each(func(r request) string { return r.body })[4], "w")
+}
+
+func TestFollowEndsWithItsContext(t *testing.T) {
+	client, ctx, cancel := connect(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		io.WriteString(w, "event: sync\ndata: {}\n\n")
+		w.(http.Flusher).Flush()
+		frozen(w, r)
+	}).URL)
+	onStale := func(bool) { t.Error("a canceled stream is not stale") }
+	expect(t, client.FollowContext(ctx, "a", func(map[string]string) { cancel() }, onStale), context.Canceled)
+}
+
+func TestRegistrationHasItsTTL(t *testing.T) {
+	ctx, cancel := context.WithCancel(context.Background())
+	s := serve(t, clusterTime, respond(201, "", "ETag", "1"), canceling(cancel))
+	client, _, _ := connect(t, s.URL)
+	expect(t, client.RegisterWithTTL(ctx, "a", "", time.Millisecond) != nil, true)
+	expect(t, client.RegisterWithTTL(ctx, "a", "", 4*time.Second), nil)
+	expect(t, s.methods(), "PUT PUT POST DELETE")
+	expect(t, s.parameter("ttl")[1], 4)
+}
+
+func TestConnectionsAreReusedAndRenewalsHaveTheirOwn(t *testing.T) {
+	s := serve(t, done, done, reject(429, "too-many-requests"))
+	client, ctx, _ := connect(t, s.URL)
+	for range 2 {
+		client.Get(ctx, "a")
+		client.Send(ctx, "POST", "renew/a", "", nil)
+	}
+	peers := s.each(func(r request) string { return r.RemoteAddr })
+	expect(t, peers, []string{peers[0], peers[1], peers[0], peers[0], peers[1]})
+	expect(t, peers[0] != peers[1], true)
+}
+
+func TestFailureMovesRequestsToAnotherAddressOfTheName(t *testing.T) {
+	for _, failure := range []reply{frozen, reject(503, "unavailable")} {
+		first := serve(t, failure)
+		_, port, _ := net.SplitHostPort(first.Listener.Addr().String())
+		second := serveAt(t, "127.0.0.2:"+port, grant("600"))
+		client, ctx, _ := connect(t, "http://gateways.test:"+port)
+		client.lookUp = func(context.Context, string) ([]string, error) {
+			return []string{"127.0.0.1", "127.0.0.2"}, nil
+		}
+		expect(t, client.RunLocked(ctx, "a", 2*time.Second, idle), nil)
+		expect(t, []string{first.methods(), second.methods()}, []string{"PUT", "PUT DELETE"})
+	}
+}

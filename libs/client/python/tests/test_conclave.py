@@ -1,0 +1,234 @@
+"""Tests against scripted servers. The end-to-end suite runs the client against real ones."""
+
+import inspect
+import json
+import logging
+import os
+import socket
+import threading
+import unittest
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from types import SimpleNamespace
+from unittest import mock
+from urllib.parse import parse_qsl, urlsplit
+
+import conclave
+
+logging.disable(logging.WARNING)
+DONE, FROZEN = (204, {}, ""), None
+HANG_SECONDS = 30  # Only a failing test waits for this long.
+
+
+def error(status, code):
+    return status, {}, json.dumps({"code": code})
+
+
+def grant(ttl=600):
+    return 204, {"Conclave-TTL": ttl, "Conclave-Lock": "a%20b/id@7"}, ""
+
+
+class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def respond(self):
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        query = dict(parse_qsl(urlsplit(self.path).query))
+        self.server.requests.append(SimpleNamespace(**vars(self), query=query, body=body))
+        response = self.server.script.pop(0) if self.server.script else DONE
+        if response is FROZEN:
+            self.rfile.read()
+            return
+        status, headers, text = response
+        self.send_response(status)
+        for name, value in {**headers, "Content-Length": len(text)}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(text.encode())
+
+    do_GET = do_PUT = do_POST = do_DELETE = do_CONNECT = respond
+
+    def log_message(self, *args):
+        pass
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.patch(mock.patch.dict(os.environ, clear=True))  # Removes the settings of a proxy.
+
+    def patch(self, patcher):
+        patcher.start()
+        self.addCleanup(patcher.stop)
+
+    def serve(self, *script, address=("127.0.0.1", 0)):
+        """The server sends these responses in order, and then 204."""
+        server = ThreadingHTTPServer(address, Handler)
+        server.script, server.requests = list(script), []
+        server.handle_error = lambda *_: None  # The client resets connections.
+        server.url = f"http://127.0.0.1:{server.server_port}"
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return server
+
+    def client(self, *servers, **options):
+        return conclave.Client({"ENDPOINTS": ",".join(server.url for server in servers)}, **options)
+
+
+def methods(server):
+    return " ".join(request.command for request in server.requests)
+
+
+def connections(server):
+    """Numbers the connection of each request."""
+    peers = [request.client_address for request in server.requests]
+    return [list(dict.fromkeys(peers)).index(peer) for peer in peers]
+
+
+class Locks(Case):
+    def test_a_free_lock_takes_two_requests_and_names_its_holder(self):
+        server = self.serve(grant(), DONE, grant())
+        with self.client(server).lock("a b") as lock:
+            self.assertEqual((lock.key, lock.token, lock.lost.is_set()), ("a b/id", 7, False))
+        self.assertTrue(lock.lost.is_set())
+        self.assertEqual(methods(server), "PUT DELETE")
+        self.assertEqual(server.requests[0].body.decode(), f"{socket.gethostname()}:{os.getpid()}")
+        with self.client(server).campaign("a b", "me"):
+            self.assertEqual(server.requests[2].body, b"me")
+        self.assertNotEqual(server.requests[0].query["id"], server.requests[2].query["id"])
+
+    def test_a_waiter_keeps_its_id_on_every_server(self):
+        first = self.serve(error(423, "lock-held"), error(503, "unavailable"))
+        second = self.serve(error(409, "lock-lost"), grant())
+        with self.client(first, second).lock("a"):
+            pass
+        self.assertEqual((methods(first), methods(second)), ("PUT PUT", "PUT PUT DELETE"))
+        self.assertEqual(len({one.query["id"] for one in first.requests + second.requests}), 1)
+        self.assertEqual(first.requests[0].query["wait"], "10")
+
+    def test_a_waiter_that_gives_up_leaves_the_queue(self):
+        server = self.serve(error(423, "lock-held"))
+        with self.assertRaises(TimeoutError), self.client(server).lock("a", timeout=0):
+            self.fail("held")
+        self.assertEqual(methods(server), "PUT DELETE")
+        self.assertNotIn("wait", server.requests[0].query)
+
+    def test_a_grant_that_has_expired_is_requested_again(self):
+        server = self.serve(grant(0), grant())
+        with self.client(server).lock("a"):
+            self.assertEqual(methods(server), "PUT PUT")
+
+    def test_the_lock_is_lost_when_the_granted_ttl_ends(self):
+        server = self.serve(grant(2))
+        self.patch(mock.patch.object(conclave.Client, "_send", never_renew(conclave.Client._send)))
+        with self.client(server).lock("a", ttl=600) as lock:
+            self.assertTrue(lock.lost.wait(HANG_SECONDS))
+
+    def test_a_rejected_renewal_ends_the_lock(self):
+        server = self.serve(grant(300), grant(300), error(409, "lock-lost"))
+        with self.client(server).lock("a", ttl=600) as lock:
+            self.assertTrue(lock.lost.wait(HANG_SECONDS))
+            self.assertRaises(conclave.LockLost, lock.put, "k", "v")
+        self.assertEqual(methods(server), "PUT POST POST DELETE")
+        self.assertEqual(server.requests[1].query["token"], "7")
+
+    def test_an_older_server_is_an_error_unless_another_has_the_route(self):
+        old = self.serve(*[error(404, "route-not-found")] * 9)
+        with self.assertRaisesRegex(conclave.Error, "0.7 or later"), self.client(old).lock("a"):
+            self.fail("held")
+        self.assertRaisesRegex(conclave.Error, "0.7 or later", self.client(old).leader, "a")
+        with self.client(old, self.serve(grant())).lock("a") as lock:
+            self.assertEqual(lock.token, 7)
+
+    def test_a_follower_receives_each_leader_once(self):
+        none, same = error(404, "key-not-found"), (304, {}, "")
+        server = self.serve(none, none, (200, {"ETag": "1"}, "a"), same, (200, {"ETag": "2"}, ""), none)
+        leaders = self.client(server).follow_leader("e")
+        self.assertEqual([next(leaders) for _ in range(4)], [None, "a", "", None])
+        tags = [request.headers["If-None-Match"] for request in server.requests]
+        self.assertEqual(tags, [None, None, None, "1", "1", "2"])
+        self.assertEqual(["wait" in one.query for one in server.requests], [False] + [True] * 5)
+
+
+def never_renew(send):
+    """A renewal blocks, as it can in a DNS lookup."""
+    return lambda self, method, *args, **options: (
+        threading.Event().wait() if method == "POST" else send(self, method, *args, **options)
+    )
+
+
+class Connections(Case):
+    def test_connections_are_reused_and_renewals_have_their_own(self):
+        server = self.serve(DONE, DONE, error(404, "key-not-found"), DONE, error(429, "too-many-requests"))
+        client = self.client(server)
+        for _ in range(3):
+            client.get("a")
+            client.renew("a", "1")
+        self.assertEqual(connections(server), [0, 1, 0, 1, 0, 0, 1])
+
+    def test_a_connection_that_the_server_has_closed_is_no_failure(self):
+        server = self.serve()
+        client = self.client(server, retry_seconds=0)
+        client.get("a")
+        server.requests[0].connection.shutdown(socket.SHUT_RDWR)
+        client.get("a")
+        self.assertEqual(connections(server), [0, 1])
+
+    def test_a_forked_process_has_its_own_connections(self):
+        server = self.serve()
+        client = self.client(server)
+        client.get("a")
+        with mock.patch("os.getpid", return_value=0):
+            client.get("a")
+        client.get("a")
+        self.assertEqual(connections(server), [0, 1, 0])
+
+    def test_a_failure_moves_requests_to_another_address_of_the_name(self):
+        resolve = socket.getaddrinfo
+
+        def look_up(host, *args, **options):
+            hosts = ["127.0.0.1", "127.0.0.2"] if host == "gateways.test" else [host]
+            return [entry for one in hosts for entry in resolve(one, *args, **options)]
+
+        self.patch(mock.patch("socket.getaddrinfo", look_up))
+        for failure in (FROZEN, error(503, "unavailable")):
+            first = self.serve(failure)
+            second = self.serve(grant(), address=("127.0.0.2", first.server_port))
+            client = conclave.Client({"ENDPOINTS": f"http://gateways.test:{first.server_port}"})
+            with client.lock("a", ttl=2):
+                client.renew("a", "1")
+            self.assertEqual((methods(first), methods(second)), ("PUT", "PUT POST DELETE"))
+            self.assertEqual(second.requests[0].headers["Host"], f"gateways.test:{first.server_port}")
+
+    def test_the_proxy_variables_apply(self):
+        proxy, server = self.serve(DONE, error(403, "")), self.serve()
+        os.environ["http_proxy"] = os.environ["https_proxy"] = proxy.url.replace("//", "//a:b%40@")
+        self.client(server).get("a")
+        secure = conclave.Client({"ENDPOINTS": server.url.replace("http", "https")}, retry_seconds=0)
+        self.assertRaisesRegex(conclave.Error, "403", secure.get, "a")
+        paths = [f"{server.url}/api/keys?key=a", urlsplit(server.url).netloc]
+        self.assertEqual([request.path for request in proxy.requests], paths)
+        self.assertEqual({one.headers["Proxy-Authorization"] for one in proxy.requests}, {"Basic YTpiQA=="})
+        os.environ["no_proxy"] = "127.0.0.1"
+        self.client(server).get("a")
+        self.assertEqual(methods(server), "GET")
+
+
+class Compatibility(unittest.TestCase):
+    def test_the_signatures_of_release_0_6_remain(self):
+        released = {
+            conclave.Client.get: "key",
+            conclave.Client.list: "prefix delimiter=None",
+            conclave.Client.put: "key value ttl=None if_match=None create=False lock=None",
+            conclave.Client.delete: "key if_match=None lock=None",
+            conclave.Client.renew: "key etag",
+            conclave.Client.register: "key value ttl=30",
+            conclave.Client.lock: "key ttl=30 value='' timeout=None",
+            conclave.Lock.__init__: "client key token",
+            conclave.Lock.put: "key value ttl=None if_match=None create=False",
+            conclave.Lock.delete: "key if_match=None",
+            conclave.LockLost.__init__: "status text",
+        }
+        for function, expected in released.items():
+            _, *parameters = inspect.signature(function).parameters.values()
+            self.assertEqual(" ".join(str(one.replace(annotation=one.empty)) for one in parameters), expected)
+        self.assertEqual(conclave.Response(200, {}, b""), (200, {}, b"", None))
