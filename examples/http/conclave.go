@@ -499,11 +499,12 @@ func (c *Client) Campaign(ctx context.Context, name, value string, ttl time.Dura
 
 // acquireLock repeats one request. The server keeps the place in the queue for one TTL, and each request
 // resumes there. A wait lasts a third of the TTL, which leaves time to move away from a frozen server.
+// The first is shorter, so that a frozen server does not delay a free lock by a whole wait.
 func (c *Client) acquireLock(ctx context.Context, route, value string, ttl time.Duration) (Response, error) {
-	wait := min(max(ttl/3, time.Second), 30*time.Second).Truncate(time.Second)
-	route += fmt.Sprintf("&ttl=%d&wait=%d", ttl/time.Second, wait/time.Second)
-	for delay := conclaveFirstDelay; ctx.Err() == nil; {
-		switch last := c.sendWithin(ctx, ttl, wait, "PUT", route, value, nil); {
+	longWait := min(max(ttl/3, time.Second), 30*time.Second)
+	for wait, delay := time.Second, conclaveFirstDelay; ctx.Err() == nil; wait = longWait {
+		limits := fmt.Sprintf("&ttl=%d&wait=%d", ttl/time.Second, wait/time.Second)
+		switch last := c.sendWithin(ctx, ttl, wait, "PUT", route+limits, value, nil); {
 		case last.OK() && time.Now().Before(last.expiry):
 			return last, nil
 		case last.Code == "lock-held":

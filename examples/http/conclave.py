@@ -247,11 +247,13 @@ class Client:
 
     def _acquire(self, query: Mapping[str, Any], value: _Data, ttl: int, until: float) -> Response:
         """The server keeps the place in the queue for one TTL, and each request with the same ID resumes
-        there. A wait lasts a third of the TTL, which leaves time to move away from a frozen server."""
-        delays = _delays(ttl)
+        there. A wait lasts a third of the TTL, which leaves time to move away from a frozen server.
+        The first is shorter, so that a frozen server does not delay a free lock by a whole wait."""
+        delays, wait_max = _delays(ttl), 1.0
         while True:
             left = until - time.monotonic()
-            wait = {"wait": math.ceil(min(left, ttl / 3, 30))} if left > 0 else {}
+            wait = {"wait": math.ceil(min(left, wait_max))} if left > 0 else {}
+            wait_max = min(ttl / 3, 30)
             try:
                 granted = self._send("PUT", "locks", {**query, "ttl": ttl, **wait}, {}, value, ttl, until)
                 if time.monotonic() < _expiry(granted):

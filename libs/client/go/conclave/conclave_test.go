@@ -155,7 +155,7 @@ func TestWaiterKeepsItsIDOnEveryServer(t *testing.T) {
 	client, ctx, _ := connect(t, first.URL, second.URL)
 	expect(t, client.RunLocked(ctx, "a", 30*time.Second, idle), nil)
 	expect(t, second.methods(), "PUT PUT PUT DELETE")
-	expect(t, first.parameter("wait"), "[10 10]")
+	expect(t, first.parameter("wait"), "[1 10]")
 	expect(t, len(slices.Compact(append(first.parameter("id"), second.parameter("id")...))), 1)
 }
 

@@ -103,7 +103,7 @@ class Locks(Case):
             pass
         self.assertEqual((methods(first), methods(second)), ("PUT PUT", "PUT PUT DELETE"))
         self.assertEqual(len({one.query["id"] for one in first.requests + second.requests}), 1)
-        self.assertEqual(first.requests[0].query["wait"], "10")
+        self.assertEqual([one.query["wait"] for one in first.requests], ["1", "10"])
 
     def test_a_waiter_that_gives_up_leaves_the_queue(self):
         server = self.serve(error(423, "lock-held"))
