@@ -18,7 +18,7 @@ import {
   type ClientTls,
   type HttpServerProcess,
   type MemberBuild,
-  PREVIOUS_RELEASE,
+  RELEASE_0_5,
   bundleRelease,
   healthy,
   runApp,
@@ -186,10 +186,10 @@ describe('a bystander does not notice', () => {
     await expectUndisturbed();
   });
 
-  exhaustiveOnly(testWithCommits(PREVIOUS_RELEASE))('a downgrade and a finalization', async () => {
-    await bundleRelease(PREVIOUS_RELEASE);
+  exhaustiveOnly(testWithCommits(RELEASE_0_5))('a downgrade and a finalization', async () => {
+    await bundleRelease(RELEASE_0_5);
     // A cluster that this build has bootstrapped is already finalized.
-    const previous = `node-${PREVIOUS_RELEASE}` as const;
+    const previous = `node-${RELEASE_0_5}` as const;
     await Promise.all(bystanders.splice(0).map((one) => one.stop()));
     await cluster.stop();
     await startCluster(previous);

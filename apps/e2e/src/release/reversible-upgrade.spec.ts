@@ -43,6 +43,7 @@ import {
   RELEASE_0_2,
   RELEASE_0_3,
   RELEASE_0_4,
+  RELEASE_0_5,
   type ReversibleRelease,
   type TestProcess,
   bundleRelease,
@@ -61,12 +62,14 @@ const FEATURES: Record<ReversibleRelease, number> = {
   b285dfd5: 13,
   '46d0a3e3': 13,
   '0d69d47f': 13,
+  '2bc1efeb': 14,
 };
 const VERSIONS: Partial<Record<ReversibleRelease, string>> = {
   '5de4b072': '0.2.0',
   b285dfd5: '0.3.0',
   '46d0a3e3': '0.4.0',
   '0d69d47f': '0.5.0',
+  '2bc1efeb': '0.6.0',
 };
 const COMMIT = expect.stringMatching(/^[\da-f]{8}/);
 const VERSION: string = JSON.parse(readFileSync(join(REPO_ROOT, 'package.json'), 'utf8')).version;
@@ -302,13 +305,15 @@ async function finalize(): Promise<void> {
 const testEach = sampledEach<ReversibleRelease>(
   testWithCommits(
     PREVIOUS_RELEASE,
+    RELEASE_0_5,
     RELEASE_0_4,
     RELEASE_0_3,
     RELEASE_0_2,
     RELEASE_0_1,
     OLDEST_REVERSIBLE_RELEASE,
   ),
-  [PREVIOUS_RELEASE],
+  // An upgrade from 0.5.0 has a feature to finalize, unlike one from 0.6.0.
+  [PREVIOUS_RELEASE, RELEASE_0_5],
   [RELEASE_0_4, RELEASE_0_3, RELEASE_0_2, RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE],
 );
 

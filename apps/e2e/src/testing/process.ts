@@ -26,9 +26,11 @@ export const RELEASE_0_2 = '5de4b072';
 export const RELEASE_0_3 = 'b285dfd5';
 export const RELEASE_0_4 = '46d0a3e3';
 export const RELEASE_0_5 = '0d69d47f';
-export const PREVIOUS_RELEASE = RELEASE_0_5;
+/** The last release whose HTTP clients have a lock of their own. */
+export const RELEASE_0_6 = '2bc1efeb';
+export const PREVIOUS_RELEASE = RELEASE_0_6;
 /** The releases whose own tests and exported files this build must pass and accept, newest first. */
-export const RECENT_RELEASES = [RELEASE_0_5, RELEASE_0_4] as const;
+export const RECENT_RELEASES = [RELEASE_0_6, RELEASE_0_5, RELEASE_0_4] as const;
 export type RecentRelease = (typeof RECENT_RELEASES)[number];
 export type ReversibleRelease =
   | typeof OLDEST_REVERSIBLE_RELEASE
@@ -36,7 +38,8 @@ export type ReversibleRelease =
   | typeof RELEASE_0_2
   | typeof RELEASE_0_3
   | typeof RELEASE_0_4
-  | typeof RELEASE_0_5;
+  | typeof RELEASE_0_5
+  | typeof RELEASE_0_6;
 export type Release = (typeof RELEASES)[number] | ReversibleRelease;
 
 /** A member build: the current one, an older one, or one with failpoints (see `tools/build`). */

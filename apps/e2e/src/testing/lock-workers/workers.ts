@@ -8,10 +8,7 @@ import { join } from 'node:path';
 import { type Client, put } from '@conclave/sdk';
 import { NEWEST_ETCD } from '../etcd/releases.js';
 import { REPO_ROOT } from '../paths.js';
-import { bundle, run } from '../process.js';
-
-/** The last release whose HTTP clients have a lock of their own. */
-const OWN_LOCK_RELEASE = '2bc1efeb';
+import { RELEASE_0_6, bundle, run } from '../process.js';
 
 export type ProgramKind =
   | 'curl'
@@ -42,7 +39,7 @@ export async function buildWorker(
   };
   const addClient = (file: string): string => {
     if (!kind.startsWith('released')) return add(join(REPO_ROOT, 'examples/http'), file);
-    const show = ['show', `${OWN_LOCK_RELEASE}:examples/http/${file}`];
+    const show = ['show', `${RELEASE_0_6}:examples/http/${file}`];
     writeFileSync(join(home, file), execFileSync('git', show, { cwd: REPO_ROOT }));
     return file;
   };
