@@ -14,9 +14,11 @@ const CACHE = path.join(__dirname, '../.nx/compiled');
 
 /** Mutation tests replace this function to change a source before it is compiled. */
 exports.transform = (_file, source) => source;
+/** `jest --coverage` replaces this function to change the compiled code. */
+exports.instrument = (_file, code) => code;
 
 Module._extensions['.ts'] = (module, file) => {
-  module._compile(compile(file), file);
+  module._compile(exports.instrument(file, compile(file)), file);
   // esbuild exports each name through a chain of getters, which V8 cannot inline. A copy of the values is
   // equivalent, because the workspace has no import cycles and no exported variables.
   module.exports = Object.defineProperty({ ...module.exports }, '__esModule', { value: true });

@@ -9,6 +9,7 @@ import * as path from 'node:path';
 import type { JestEnvironment, JestEnvironmentConfig } from '@jest/environment';
 import { ModernFakeTimers } from '@jest/fake-timers';
 import { ModuleMocker } from 'jest-mock';
+import { instrumentSources } from './coverage.js';
 
 // Node.js parses this file at startup, which can double the cost of every process that a test starts.
 // Only tests that install packages need it, and they read the renamed variable.
@@ -35,9 +36,7 @@ export class SharedEnvironment implements JestEnvironment {
   readonly #restore = [save(globalThis, 'console'), save(process, 'exit', 'exitCode')];
 
   constructor({ globalConfig, projectConfig }: JestEnvironmentConfig) {
-    if (globalConfig.collectCoverage) {
-      throw new Error('--coverage sees only modules that Jest loads; set NODE_V8_COVERAGE instead');
-    }
+    if (globalConfig.collectCoverage) instrumentSources();
     this.fakeTimersModern = new ModernFakeTimers({ config: projectConfig, global: globalThis });
   }
 

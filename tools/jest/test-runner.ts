@@ -5,6 +5,7 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type Runtime from 'jest-runtime';
+import { takeCoverage } from './coverage.js';
 
 type TestRunner = (
   globalConfig: object,
@@ -63,6 +64,7 @@ export const runTestFile: TestRunner = (globalConfig, config, environment, runti
       Object.assign(globalThis, { jest: Object.fromEntries(usable) });
       return loadAgain(file);
     }) as Runtime['requireModule'],
+    getAllCoverageInfoCopy: takeCoverage as Runtime['getAllCoverageInfoCopy'],
     unstable_shouldLoadAsEsm: () => false,
   };
   Object.assign(runtime, overrides);
