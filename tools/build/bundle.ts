@@ -1,5 +1,6 @@
 /**
  * Bundles each app that has a src/main.ts into dist/NAME.program.js, next to its launcher dist/NAME.js.
+ * `--app NAME` builds one folder of apps alone, with the bundles that it loads on demand.
  * Each of these options instead builds one variant of the member, for tests, unless it is up to date:
  *
  *   --failpoints      conclave-node-failpoints.js, with failpoints
@@ -24,14 +25,16 @@ import { bundledPackages, thirdPartyNotices } from './notices.js';
 
 const DIST = path.join(ROOT, 'dist');
 
+const { values } = parseArgs({
+  options: {
+    app: { type: 'string' },
+    failpoints: { type: 'boolean', default: false },
+    'feature-max': { type: 'string' },
+    'no-telemetry': { type: 'boolean', default: false },
+  },
+});
+
 function readVariant(): BuildVariant {
-  const { values } = parseArgs({
-    options: {
-      failpoints: { type: 'boolean', default: false },
-      'feature-max': { type: 'string' },
-      'no-telemetry': { type: 'boolean', default: false },
-    },
-  });
   const featureMax = values['feature-max'];
   if (featureMax !== undefined && !/^\d+$/.test(featureMax)) {
     console.error(`--feature-max must be a number, got "${featureMax}"`);
@@ -84,9 +87,17 @@ function bundleVariant(variant: BuildVariant): Promise<void> {
   });
 }
 
+async function bundleAlone(app: string, variant: BuildVariant): Promise<void> {
+  if (app === 'console') return void (await bundleConsole(ROOT, DIST));
+  if ((await bundleApp(app, variant)).length === 0) throw new Error(`apps/${app} has no program`);
+  const readsBackups = app === 'node' || app === 'cli';
+  await Promise.all([bundleLibraries(DIST, variant), readsBackups && bundleS3Client(variant)]);
+}
+
 async function main(): Promise<void> {
   const variant = readVariant();
   if (nameSuffix(variant) !== '') return bundleVariant(variant);
+  if (values.app !== undefined) return bundleAlone(values.app, variant);
   const started = new Date();
   const inputs = await Promise.all([
     ...fs.readdirSync(path.join(ROOT, 'apps')).map((app) => bundleApp(app, variant)),

@@ -152,7 +152,8 @@ export class Pipeline {
 
   /** The stages of `npm test`. They are separate so that static checks cannot slow down timed tests. */
   checkAndTest(variables: Variables = {}): void {
-    const targets = ['typecheck', 'lint', 'check', 'build'];
+    // `dist` builds all apps in one process. Each also has a `build` target of its own.
+    const targets = ['typecheck', 'lint', 'check', 'dist'];
     this.step('static checks and build', () => this.#runTargets(targets, variables));
     this.#stage('unit tests', () => {
       fs.rmSync(path.join(this.root, RESULTS_FOLDER), { recursive: true, force: true });

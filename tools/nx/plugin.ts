@@ -29,11 +29,15 @@ function inferProject(
   packages: readonly WorkspacePackage[],
 ): ProjectConfiguration {
   const testTarget = owner.directory === 'apps/e2e' ? 'e2e' : 'test';
+  const app = testTarget === 'test' ? /^apps\/(.+)/.exec(owner.directory)?.[1] : undefined;
+  // It takes about as long as restoring a cached result, and the apps share some output files.
+  const build = { command: `node tools/run.cjs tools/build/bundle.ts --app ${app}`, cache: false };
   return {
     root: owner.directory,
-    name: owner.manifest.name,
+    // The manifests of the apps set the same name, or `nx build gateway` would select the library.
+    name: app ?? owner.manifest.name,
     tags: [...owner.tags],
-    targets: { typecheck: {}, lint: {}, [testTarget]: {} },
+    targets: { typecheck: {}, lint: {}, [testTarget]: {}, ...(app !== undefined && { build }) },
     namedInputs: {
       testImports: testImports(root, owner, packages).map(
         ({ directory }) => `{workspaceRoot}/${directory}/**/*`,
