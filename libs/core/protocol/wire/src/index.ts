@@ -142,6 +142,7 @@ export {
   createdAt,
   deleteOp,
   firstUnder,
+  keyOfLease,
   modifiedAt,
   predecessorOf,
   prefixOf,

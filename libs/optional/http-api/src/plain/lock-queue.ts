@@ -1,22 +1,9 @@
-/**
- * The keys of a lock, and the reads and writes on them (ADR 45).
- *
- *     NAME/ID         A *ticket*: a place in etcd's queue. The one with the lowest create revision is first.
- *     NAME            The *marker*, which the first ticket creates with its own lease.
- *     NAME.queue/ID   A *legacy waiter*: a client of a release before 0.7, which then creates the marker.
- *
- * etcd's clients respect only the queue, and the clients of releases before 0.7 only the marker. A ticket
- * of this API therefore holds the lock once it has both. Each ticket has a lease of its own, which is never
- * granted again, and whose revocation removes both keys at once.
- */
+/** The reads and writes of one request on the keys of a lock, with the permissions of its client. */
+import { equalBytes } from '@conclave/base';
 import {
-  type ByteString,
-  equalBytes,
-  fromByteString,
-  quoteText,
-  toByteString,
-} from '@conclave/base';
-import {
+  type Compare,
+  CompareResult,
+  EtcdError,
   type KeyValue,
   KvService,
   LeaseService,
@@ -26,83 +13,59 @@ import {
   createdAt,
   firstUnder,
   predecessorOf,
-  prefixOf,
   prefixRange,
   putOp,
   rangeOf,
   rangeOp,
 } from '@conclave/wire';
 import { UNCANCELABLE } from './api-caller.js';
-import { ApiError, hasCode } from './api-error.js';
+import { ApiError, hasCode, hasMessage } from './api-error.js';
 import type { ApiRequest } from './api-request.js';
-import { isKeyLease, leaseIdOf } from './key-leases.js';
-import { KeySelection, type Position, positionOf } from './key-selection.js';
+import { positionOf } from './key-selection.js';
+import { LockKeys, type LockState } from './lock-keys.js';
 
-/** The keys of a lock at one revision. */
-export interface LockState {
-  readonly position: Position;
-  readonly first: KeyValue | undefined;
-  readonly marker: KeyValue | undefined;
-  /** The oldest one. */
-  readonly legacyWaiter: KeyValue | undefined;
-  /** The caller's ticket. */
-  readonly ticket: KeyValue | undefined;
-}
+/** The keys that a request examines if data is stored under the name of the lock. */
+const SCANNED_KEYS_MAX = 10_000;
 
-/** Reports whether the caller's ticket holds the lock. Only the first ticket creates the marker. */
-export function isHeld({ ticket, marker }: Pick<LockState, 'ticket' | 'marker'>): boolean {
-  return ticket !== undefined && isKeyLease(ticket) && marker?.lease === ticket.lease;
-}
-
-/** Returns the key of the holder, whichever kind of client that is. */
-export function holderOf({ first, marker }: LockState): KeyValue | undefined {
-  if (first === undefined) return marker;
-  return !isKeyLease(first) || isHeld({ ticket: first, marker }) ? first : marker;
-}
-
-/** Data that is stored under the name of a lock would block its waiters forever. */
-export function requireTtl(entry: KeyValue | undefined): void {
-  if (entry?.lease !== 0n) return;
-  const key = quoteText(Buffer.from(entry.key).toString());
-  const text = `the key ${key} has no TTL, so the lock would never be free; choose a name that has no data at or below it`;
-  throw new ApiError('no-ttl', text);
+/** What the holder of a lock is told. */
+export interface Grant {
+  readonly key: Uint8Array;
+  readonly token: number;
+  readonly markerRevision: number;
+  /** The seconds for which the lock is held, from the arrival of the request. */
+  readonly ttl: number;
 }
 
 export class LockQueue {
-  readonly marker: KeySelection;
-  readonly tickets: KeySelection;
+  readonly keys: LockKeys;
   readonly #request: ApiRequest;
-  readonly #prefix: ByteString;
-  readonly #legacyPrefix: ByteString;
 
   constructor(request: ApiRequest) {
     this.#request = request;
-    this.marker = KeySelection.ofKey(request.key);
-    this.#prefix = prefixOf(this.marker.key);
-    this.#legacyPrefix = `${toByteString(this.marker.key)}.queue/`;
-    this.tickets = KeySelection.ofPrefix(this.#prefix);
+    this.keys = new LockKeys(request.key);
   }
 
-  /** Reads the ticket of `id` without values, or with a null `id`, the values of the other keys. */
+  /** Reads no values. It includes the ticket of `id`, unless that is null. */
   async read(id: string | null): Promise<LockState> {
-    const keysOnly = id !== null;
-    const keys = id === null ? [this.marker.key] : [this.marker.key, this.#keyOf(id)];
-    const oldest = [this.#prefix, this.#legacyPrefix].map(firstUnder);
-    const ranges = [...oldest, ...keys.map((key) => RangeRequest.create({ key }))];
-    const success = ranges.map((range) => rangeOp({ ...range, keysOnly }));
+    const { keys } = this;
+    const single = [keys.marker.key, ...(id === null ? [] : [keys.ticketOf(id)])];
+    const oldest = [keys.prefix, keys.legacyPrefix].map(firstUnder);
+    const ranges = [...oldest, ...single.map((key) => RangeRequest.create({ key }))];
+    const success = ranges.map((range) => rangeOp({ ...range, keysOnly: true }));
     const response = await this.#request.caller.call(KvService.txn, { success });
-    const [first, legacyWaiter, marker, ticket] = ranges.map(
+    const [found, legacyWaiter, marker, ticket] = ranges.map(
       (_range, i) => rangeOf(response, i).kvs[0],
     );
-    return { position: positionOf(response), first, legacyWaiter, marker, ticket };
+    const position = positionOf(response);
+    const first = await this.#nearestTicket(found, {
+      ...firstUnder(keys.prefix),
+      revision: position.revision,
+    });
+    return { position, first, legacyWaiter, marker, ticket };
   }
 
-  /**
-   * Reads the ticket of `id`, or the marker if that is null. Unlike a transaction, a get is exempt from the
-   * overload control if its request is. It continues after a disconnection.
-   */
-  async get(id: string | null): Promise<KeyValue | undefined> {
-    const key = id === null ? this.marker.key : this.#keyOf(id);
+  /** Unlike a transaction, a get is exempt from the overload control if its request is. */
+  async get(key: Uint8Array): Promise<KeyValue | undefined> {
     return (await this.#request.caller.call(KvService.range, { key }, UNCANCELABLE)).kvs[0];
   }
 
@@ -114,43 +77,48 @@ export class LockQueue {
       const isOlder = (legacyWaiter?.createRevision ?? Infinity) < ticket.createRevision;
       return marker ?? (isOlder ? legacyWaiter : undefined);
     }
-    const request = predecessorOf(this.#prefix, ticket.createRevision);
-    // If all older keys are gone by now, a wait for the first one ends at once.
-    return (await this.#request.caller.call(KvService.range, request)).kvs[0] ?? first;
+    const range = predecessorOf(this.keys.prefix, ticket.createRevision);
+    const [found] = (await this.#request.caller.call(KvService.range, range)).kvs;
+    // If all older tickets are gone by now, a wait for the first one ends at once.
+    return (await this.#nearestTicket(found, range)) ?? first;
   }
 
   /**
-   * Creates the ticket, unless another attempt has, and the marker too if the lock is free. With
-   * `onlyIfFree`, it creates both or none. Returns the grant if that has acquired the lock.
+   * Creates the ticket, unless another attempt has, and the marker too if the lock is still as free as in
+   * `state`. With `onlyIfFree`, it creates both or none. Returns the grant if that has acquired the lock.
    */
   async enter(
-    id: string,
-    value: Uint8Array,
-    TTL: number,
-    onlyIfFree: boolean,
+    state: LockState,
+    {
+      id,
+      value,
+      ttl,
+      onlyIfFree,
+    }: { id: string; value: Uint8Array; ttl: number; onlyIfFree: boolean },
   ): Promise<Grant | null> {
     const { caller, leases } = this.#request;
-    const key = this.#keyOf(id);
-    const ID = leaseIdOf(key, TTL, null);
-    const areEmpty = [this.#prefix, this.#legacyPrefix].map((prefix) => ({
-      ...createdAt(key, 0),
+    const { keys } = this;
+    const key = keys.ticketOf(id);
+    const ID = keys.newLease(ttl);
+    // If the lock was not free, no create revision passes these comparisons.
+    const below = createdAt(key, keys.isFree(state) ? state.position.revision + 1 : 0);
+    const haveNoNewKey = [keys.prefix, keys.legacyPrefix].map((prefix): Compare => ({
+      ...below,
       ...prefixRange(prefix),
+      result: CompareResult.LESS,
     }));
+    const compare = [...haveNoNewKey, createdAt(keys.marker.key, 0)];
     const enqueue = putOp(key, value, ID);
     const requestTxn = TxnRequest.create({ compare: [createdAt(key, 0)], success: [enqueue] });
     const failure: RequestOp[] = onlyIfFree
       ? []
       : [{ request: { $case: 'requestTxn', requestTxn } }];
-    const success = [enqueue, putOp(this.marker.key, value, ID)];
+    const success = [enqueue, putOp(keys.marker.key, value, ID)];
     try {
-      const granted = await caller.call(LeaseService.leaseGrant, { ID, TTL });
-      const response = await caller.call(KvService.txn, {
-        compare: [...areEmpty, this.#hasNoMarker],
-        success,
-        failure,
-      });
-      if (response.succeeded)
-        return { key, token: positionOf(response).revision, ttl: granted.TTL };
+      const { TTL } = await caller.call(LeaseService.leaseGrant, { ID, TTL: ttl });
+      const response = await caller.call(KvService.txn, { compare, success, failure });
+      const { revision } = positionOf(response);
+      if (response.succeeded) return { key, token: revision, markerRevision: revision, ttl: TTL };
       const inner = response.responses[0]?.response;
       const isQueued = inner?.$case === 'responseTxn' && inner.responseTxn.succeeded;
       if (!isQueued) await leases.release(caller, ID, null);
@@ -165,33 +133,50 @@ export class LockQueue {
     }
   }
 
-  /** Creates the marker for the first ticket. Returns false if another client was faster. */
-  async mark({ key, lease, createRevision }: KeyValue): Promise<boolean> {
-    const { caller } = this.#request;
-    const value = (await caller.call(KvService.range, { key })).kvs[0]?.value;
-    if (value === undefined) return false;
-    const compare = [createdAt(key, createRevision), this.#hasNoMarker];
-    const success = [putOp(this.marker.key, value, lease)];
-    return (await caller.call(KvService.txn, { compare, success })).succeeded;
+  /** Creates the marker for the first ticket. Returns its revision, or null if another client was faster. */
+  async mark({ key, lease, createRevision }: KeyValue): Promise<number | null> {
+    const value = (await this.get(key))?.value;
+    if (value === undefined) return null;
+    const marker = this.keys.marker.key;
+    const compare = [createdAt(key, createRevision), createdAt(marker, 0)];
+    const success = [putOp(marker, value, lease)];
+    const response = await this.#request.caller.call(KvService.txn, { compare, success });
+    return response.succeeded ? positionOf(response).revision : null;
   }
 
-  selectionOf({ key }: KeyValue): KeySelection {
-    return KeySelection.ofKey(toByteString(key));
+  /** Removes the marker of a ticket that an operator has deleted. Reports whether there was one. */
+  async removeOrphan({ first, marker }: LockState): Promise<boolean> {
+    if (!this.keys.isOwn(marker) || first?.lease === marker.lease) return false;
+    const request = { ID: marker.lease, keys: true };
+    const { keys } = await this.#request.caller.readAsServer(LeaseService.leaseTimeToLive, request);
+    if (keys.length !== 1) return false;
+    await this.revoke(marker);
+    return true;
   }
 
-  get #hasNoMarker(): ReturnType<typeof createdAt> {
-    return createdAt(this.marker.key, 0);
+  async revoke({ lease }: KeyValue): Promise<void> {
+    try {
+      await this.#request.caller.call(LeaseService.leaseRevoke, { ID: lease }, UNCANCELABLE);
+    } catch (error) {
+      if (!hasMessage(error, EtcdError.LEASE_NOT_FOUND)) throw error;
+    }
   }
 
-  #keyOf(id: string): Uint8Array {
-    return fromByteString(this.#prefix + id);
+  /** Returns the first ticket in the order of `range`, whose first key is `found`. */
+  async #nearestTicket(
+    found: KeyValue | undefined,
+    range: RangeRequest,
+  ): Promise<KeyValue | undefined> {
+    if (found === undefined || this.keys.isTicket(found)) return found;
+    const all = { ...range, keysOnly: true, limit: SCANNED_KEYS_MAX };
+    const { kvs, more } = await this.#request.caller
+      .call(KvService.range, all)
+      .catch((error: unknown) => {
+        throw hasCode(error, 'page-expired') ? new ApiError('unavailable', error.message) : error;
+      });
+    const ticket = kvs.find(this.keys.isTicket);
+    if (ticket !== undefined || !more) return ticket;
+    const text = `more than ${SCANNED_KEYS_MAX} keys are stored under the name of the lock; choose another name`;
+    throw new ApiError('invalid-request', text);
   }
-}
-
-/** What the holder of a lock is told. */
-export interface Grant {
-  readonly key: Uint8Array;
-  readonly token: number;
-  /** The seconds for which the lock is held, from the arrival of the request. */
-  readonly ttl: number;
 }

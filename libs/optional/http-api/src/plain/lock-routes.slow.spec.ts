@@ -167,18 +167,74 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect((await bench.settle(reply)).outcome).toBe('204');
   });
 
-  test.each(['job', 'job/state'])('the permanent key %s is an error, not a wait', async (key) => {
-    bench.put(key, 'data');
-    expect(await send('PUT', B, '&wait=60')).toBe('409 no-ttl');
+  test('a permanent key with the name of the lock is an error, not a wait', async () => {
+    await send('PUT', A, '&ttl=3000');
+    const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
+    bench.put('job', 'data');
+    await send('DELETE', A);
+    expect((await bench.settle(reply)).outcome).toBe('409 no-ttl');
+    expect(await send('PUT', C, '&wait=60')).toBe('409 no-ttl');
     expect(await bench.outcome('GET /api/locks/job')).toBe('409 no-ttl');
-    expect({ keys: keys(), leases: leases() }).toEqual({ keys: [key], leases: 0 });
+    expect({ keys: keys(), leases: leases() }).toEqual({ keys: ['job'], leases: 0 });
   });
 
-  test('a waiter behind a permanent key leaves the queue', async () => {
+  test.each([
+    ['data', 'PUT /api/keys/job/N'],
+    ['a registration', `PUT /api/keys/job/${C}N?ttl=3000`],
+    ['another lock', `PUT /api/locks/job/N?id=${C}&ttl=3000`],
+  ])('%s under the name neither blocks the lock nor hides its holder', async (_name, line) => {
+    await bench.send(line.replace('N', '1'));
+    expect(await bench.outcome('GET /api/locks/job')).toBe('404 key-not-found');
+    expect(await bench.outcome(`PUT ${url(A, '&ttl=3000')}`, {}, 'one')).toBe('204');
+    await bench.send(line.replace('N', '2'));
+    expect([await send('PUT', B), (await bench.send('GET /api/locks/job')).text]).toEqual([
+      HELD,
+      'one',
+    ]);
+    const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
+    await send('DELETE', A);
+    expect((await bench.settle(reply)).outcome).toBe('204');
+  });
+
+  test("behind data, it still waits for etcd's ticket and for any unknown key with a lease", async () => {
+    bench.put('job/data', '');
+    for (const name of [(lease: bigint) => lease.toString(16), () => 'unknown']) {
+      const { ID: lease } = bench.cluster.ok(LeaseService.leaseGrant, { TTL: 3_000 });
+      bench.cluster.ok(KvService.put, { key: encodeUtf8(`job/${name(lease)}`), lease });
+      bench.put(`job/${lease}.data`, '');
+      const { reply } = await waiting(`PUT ${url(A, '&wait=60&ttl=3000')}`);
+      expect(keys()).not.toContain('job');
+      bench.cluster.ok(LeaseService.leaseRevoke, { ID: lease });
+      expect((await bench.settle(reply)).outcome).toBe('204');
+      await send('DELETE', A);
+    }
+  });
+
+  test('after a wait, the ETag is the token for the key of the name', async () => {
     await send('PUT', A, '&ttl=3000');
-    bench.put('job/state', 'data');
-    expect(await send('PUT', B, '&wait=60')).toBe('409 no-ttl');
-    expect(keys()).toEqual(['job', `job/${A}`, 'job/state']);
+    const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
+    await send('DELETE', A);
+    const { etag } = (await bench.settle(reply)).headers;
+    const later = [await bench.send(`POST ${url(B)}`), await bench.send(`PUT ${url(B)}`)];
+    expect(later.map(({ headers }) => headers.etag)).toEqual([etag, etag]);
+    expect(await bench.outcome(`PUT /api/keys/state?lock=job@${etag?.slice(1, -1)}`)).toBe('204');
+  });
+
+  test("deleting the holder's ticket passes the lock on at once", async () => {
+    await send('PUT', A, '&ttl=3000');
+    const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
+    await bench.send(`DELETE /api/keys/job/${A}`);
+    expect([(await bench.settle(reply)).outcome, await send('POST', A)]).toEqual(['204', LOST]);
+    await bench.send(`DELETE /api/keys/job/${B}`);
+    expect(await send('PUT', C)).toBe('204');
+  });
+
+  test('an old key that gets a lease does not end the lock of the holder', async () => {
+    bench.put('job/data', '');
+    await send('PUT', A, '&ttl=3000');
+    const { ID: lease } = bench.cluster.ok(LeaseService.leaseGrant, { TTL: 3_000 });
+    bench.cluster.ok(KvService.put, { key: encodeUtf8('job/data'), lease });
+    expect([await send('PUT', B), await send('POST', A)]).toEqual([HELD, '204']);
   });
 
   test('a follower sees each holder, and is not woken by waiters', async () => {

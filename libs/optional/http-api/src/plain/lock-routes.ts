@@ -1,24 +1,18 @@
 /**
  * `/api/locks`: acquire, renew, release and follow a lock, which is also an election.
  *
- * The client names each acquisition with an ID, and all state is in the lock's keys (lock-queue.ts). Any
+ * The client names each acquisition with an ID, and all state is in the lock's keys (lock-keys.ts). Any
  * server can therefore continue a request that another has begun.
  */
 import type { OutgoingHttpHeaders } from 'node:http';
-import { toByteString } from '@conclave/base';
-import { EtcdError, type KeyValue, LeaseService } from '@conclave/wire';
+import { quoteText, toByteString } from '@conclave/base';
+import { type KeyValue, LeaseService } from '@conclave/wire';
 import { UNCANCELABLE } from './api-caller.js';
-import { ApiError, hasMessage, invalidValue } from './api-error.js';
+import { ApiError, invalidValue } from './api-error.js';
 import { type ApiRequest, FENCING_TOKEN_HEADER, LOCK_HEADER, TTL_HEADER } from './api-request.js';
-import { isKeyLease } from './key-leases.js';
-import {
-  type Grant,
-  LockQueue,
-  type LockState,
-  holderOf,
-  isHeld,
-  requireTtl,
-} from './lock-queue.js';
+import { KeySelection } from './key-selection.js';
+import type { LockState } from './lock-keys.js';
+import { type Grant, LockQueue } from './lock-queue.js';
 import { TTL_SECONDS_MAX, WAIT_SECONDS_MAX } from './plain-limits.js';
 import { Preconditions, entityTag } from './preconditions.js';
 import { waitForChange } from './selection-watch.js';
@@ -41,23 +35,26 @@ export async function acquireLock(request: ApiRequest): Promise<void> {
   const entered = await enter(request, queue, id, seconds === null);
   if ('token' in entered) return respond(request, entered);
   for (let state = entered; ; state = await queue.read(id)) {
-    const { ticket } = state;
-    if (ticket === undefined || !isKeyLease(ticket)) throw placeLost();
+    const { ticket, marker } = state;
+    if (!queue.keys.isOwn(ticket)) throw placeLost();
     // The client counts the TTL from when it sent the request.
     const waited = Math.floor((performance.now() - startMs) / 1_000);
     const ttl = await keepAlive(request, ticket, placeLost);
     const grant = { key: ticket.key, token: ticket.createRevision, ttl: waited + ttl };
-    if (isHeld(state)) return respond(request, grant);
+    if (marker?.lease === ticket.lease)
+      return respond(request, { ...grant, markerRevision: marker.createRevision });
+    if (await queue.removeOrphan(state)) continue;
     const obstacle = await queue.obstacle(state, ticket);
     if (obstacle === undefined) {
-      if (await queue.mark(ticket)) return respond(request, grant);
+      const markerRevision = await queue.mark(ticket);
+      if (markerRevision !== null) return respond(request, { ...grant, markerRevision });
       continue;
     }
-    if (obstacle.lease === 0n) await revoke(request, ticket);
+    if (obstacle.lease === 0n) await queue.revoke(ticket);
     requireTtl(obstacle);
     const leftMs = endMs - performance.now();
     if (leftMs <= 0) throw lockHeld('repeat the request to keep waiting, or send DELETE to stop');
-    const changed = waitForChange(request, [queue.selectionOf(obstacle)], state.position, leftMs);
+    const changed = waitForChange(request, [selectionOf(obstacle)], state.position, leftMs);
     while (await isPendingAfter(changed, (1_000 * ttl) / RENEWALS_PER_TTL))
       await keepAlive(request, ticket, placeLost);
     if (exchange.isStopped) throw new ApiError('unavailable', 'the server is stopping');
@@ -76,11 +73,11 @@ async function enter(
   // This read also rejects a caller without permission, before it has a lease.
   let state = await queue.read(id);
   if (state.ticket !== undefined) return state;
-  requireTtl(state.first);
   requireTtl(state.marker);
-  if (!onlyIfFree || (state.first ?? state.marker) === undefined) {
+  if (await queue.removeOrphan(state)) state = await queue.read(id);
+  if (!onlyIfFree || queue.keys.isFree(state)) {
     const value = body.length > 0 ? body : Buffer.from(request.caller.host);
-    const grant = await queue.enter(id, value, ttl, onlyIfFree);
+    const grant = await queue.enter(state, { id, value, ttl, onlyIfFree });
     if (grant !== null) return grant;
     state = await queue.read(id);
   }
@@ -92,15 +89,22 @@ async function enter(
 export async function renewLock(request: ApiRequest): Promise<void> {
   const queue = new LockQueue(request);
   const ticket = await ownTicket(request, queue);
-  if (ticket === undefined || !isHeld({ ticket, marker: await queue.get(null) })) throw lockLost();
+  const marker = ticket && (await queue.get(queue.keys.marker.key));
+  if (ticket === undefined || marker?.lease !== ticket.lease) throw lockLost();
   const ttl = await keepAlive(request, ticket, lockLost, UNCANCELABLE);
-  respond(request, { key: ticket.key, token: ticket.createRevision, ttl });
+  respond(request, {
+    key: ticket.key,
+    token: ticket.createRevision,
+    markerRevision: marker.createRevision,
+    ttl,
+  });
 }
 
 /** Also leaves the queue. It succeeds if there is nothing to release, so that it can be repeated. */
 export async function releaseLock(request: ApiRequest): Promise<void> {
-  const ticket = await ownTicket(request, new LockQueue(request));
-  if (ticket !== undefined && isKeyLease(ticket)) await revoke(request, ticket);
+  const queue = new LockQueue(request);
+  const ticket = await ownTicket(request, queue);
+  if (ticket !== undefined) await queue.revoke(ticket);
   request.exchange.respond(204, {});
 }
 
@@ -112,13 +116,13 @@ export async function getLock(request: ApiRequest): Promise<void> {
   const endMs = performance.now() + 1_000 * (target.count('wait', WAIT_SECONDS_MAX) ?? 0);
   for (;;) {
     const state = await queue.read(null);
-    const holder = holderOf(state);
+    const holder = queue.keys.holderOf(state);
     requireTtl(holder);
     const isKnown = !conditions.passesIfNoneMatch(holder?.modRevision ?? 0);
     const isAwaited = conditions.ifNoneMatch === null ? holder === undefined : isKnown;
     const leftMs = endMs - performance.now();
     if (isAwaited && leftMs > 0 && !exchange.isStopped) {
-      const keys = holder ? [queue.selectionOf(holder)] : [queue.marker, queue.tickets];
+      const keys = holder ? [selectionOf(holder)] : [queue.keys.marker, queue.keys.tickets];
       await waitForChange(request, keys, state.position, leftMs);
       continue;
     }
@@ -126,8 +130,10 @@ export async function getLock(request: ApiRequest): Promise<void> {
     const headers = lockHeaders(holder.key, holder.createRevision);
     headers['ETag'] = entityTag(holder.modRevision);
     if (isKnown) return exchange.respond(304, headers);
+    const current = await queue.get(holder.key);
+    if (current?.modRevision !== holder.modRevision) continue;
     headers['Content-Type'] = 'application/octet-stream';
-    return exchange.respond(200, headers, holder.value);
+    return exchange.respond(200, headers, current.value);
   }
 }
 
@@ -141,8 +147,9 @@ function idOf({ target }: ApiRequest): string {
 /** With `token`, a later ticket that has the same ID is not the caller's. */
 async function ownTicket(request: ApiRequest, queue: LockQueue): Promise<KeyValue | undefined> {
   const token = request.target.count('token', TOKEN_MAX);
-  const ticket = await queue.get(idOf(request));
-  return token === null || token === ticket?.createRevision ? ticket : undefined;
+  const ticket = await queue.get(queue.keys.ticketOf(idOf(request)));
+  if (!queue.keys.isOwn(ticket)) return undefined;
+  return token === null || token === ticket.createRevision ? ticket : undefined;
 }
 
 /** Returns the TTL. */
@@ -157,12 +164,16 @@ async function keepAlive(
   return TTL;
 }
 
-async function revoke({ caller }: ApiRequest, { lease }: KeyValue): Promise<void> {
-  try {
-    await caller.call(LeaseService.leaseRevoke, { ID: lease }, UNCANCELABLE);
-  } catch (error) {
-    if (!hasMessage(error, EtcdError.LEASE_NOT_FOUND)) throw error;
-  }
+/** The waiters would wait for such a key forever. */
+function requireTtl(entry: KeyValue | undefined): void {
+  if (entry?.lease !== 0n) return;
+  const key = quoteText(Buffer.from(entry.key).toString());
+  const text = `the key ${key} has no TTL, so the lock would never be free; choose another name`;
+  throw new ApiError('no-ttl', text);
+}
+
+function selectionOf({ key }: KeyValue): KeySelection {
+  return KeySelection.ofKey(toByteString(key));
 }
 
 function isPendingAfter(work: Promise<void>, delayMs: number): Promise<boolean> {
@@ -174,8 +185,12 @@ function isPendingAfter(work: Promise<void>, delayMs: number): Promise<boolean> 
   }).finally(() => clearTimeout(timer));
 }
 
-function respond({ exchange }: ApiRequest, { key, token, ttl }: Grant): void {
-  exchange.respond(204, { ...lockHeaders(key, token), [TTL_HEADER]: ttl });
+function respond({ exchange }: ApiRequest, { key, token, markerRevision, ttl }: Grant): void {
+  exchange.respond(204, {
+    ...lockHeaders(key, token),
+    ETag: entityTag(markerRevision),
+    [TTL_HEADER]: ttl,
+  });
 }
 
 function lockHeaders(key: Uint8Array, token: number): OutgoingHttpHeaders {

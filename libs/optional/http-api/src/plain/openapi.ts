@@ -214,7 +214,14 @@ function lockOperations(name: object, suffix: string): object {
   const remaining = 'The seconds for which the lock is held, from when the request was sent.';
   const held = {
     description: 'The caller holds the lock.',
-    headers: { ...lock, [TTL_HEADER]: required({ description: remaining, schema: REVISION }) },
+    headers: {
+      ...lock,
+      ETag: required({
+        description: 'The revision that created the key of the name.',
+        schema: STRING,
+      }),
+      [TTL_HEADER]: required({ description: remaining, schema: REVISION }),
+    },
   };
   const headers = { ...lock, ...HEADERS.etag };
   return {
