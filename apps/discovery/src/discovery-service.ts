@@ -24,6 +24,7 @@ import {
 import { Client } from '@conclave/sdk';
 import { Http1Server, PortListener, Tls, createInputScheduler } from '@conclave/sockets';
 import { RocksEngine, makeDataDirectory, preserveUnrecordedWrites } from '@conclave/storage';
+import { rejectMissingVolume } from '@conclave/storage/files';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import type { DiscoveryConfig } from './config.js';
 
@@ -208,6 +209,7 @@ async function openLocal(
   probe: Probe,
   fatal: (message: string) => void,
 ): Promise<LocalStore> {
+  rejectMissingVolume(config.dataDir, 'data');
   makeDataDirectory(config.dataDir);
   const directory = join(config.dataDir, REGISTRY_DIRECTORY);
   const saved = preserveUnrecordedWrites(directory);

@@ -72,7 +72,7 @@ export async function requireVolume(directory: string): Promise<void> {
     if (error.code !== 'ENOENT') throw error;
     return [];
   });
-  if (names.length === 0) rejectMissingVolume(directory);
+  if (names.length === 0) rejectMissingVolume(directory, 'backup');
 }
 
 /**

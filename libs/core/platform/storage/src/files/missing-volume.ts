@@ -23,15 +23,25 @@ const SYSTEM: MountSources = {
 /**
  * Throws `symlink` or `unmounted`. A directory that has files is accepted, because a leftover entry in
  * `fstab` must not stop a member that has always used it without the volume.
+ *
+ * A volume without which the system still boots counts only for a backup. Cloud images have such an entry
+ * for `/mnt` even if the machine has no second disk, and that must not keep a new member from starting.
  */
-export function rejectMissingVolume(directory: string, sources = SYSTEM): void {
+export function rejectMissingVolume(
+  directory: string,
+  use: 'data' | 'backup',
+  sources = SYSTEM,
+): void {
   rejectBrokenLink(directory);
-  if (ifReadable(() => fs.readdirSync(directory), []).length > 0) return;
+  if (namesIn(directory).length > 0) return;
   const real = canonicalPath(directory);
-  const mounted = mountPoints(sources.mounted).filter((point) => contains(point, real));
+  const mounted = readTable(sources.mounted)
+    .map(({ point }) => point)
+    .filter((point) => contains(point, real));
   // This system does not list its mounts.
   if (mounted.length === 0) return;
-  for (const [given, file] of configuredMountPoints(sources)) {
+  for (const { point: given, file, isOptional } of bootMounts(sources)) {
+    if (isOptional && use === 'data') continue;
     // Other mount points are not resolved, because an unresponsive one would block the process.
     if (!contains(given, directory) && !contains(given, real)) continue;
     const point = canonicalPath(given);
@@ -43,27 +53,47 @@ export function rejectMissingVolume(directory: string, sources = SYSTEM): void {
   }
 }
 
-/** Returns each mount point with the file that defines it. */
-function configuredMountPoints({ fstab, units }: MountSources): [string, string][] {
-  const found = mountPoints(fstab).map((point): [string, string] => [point, fstab]);
-  for (const name of ifReadable(() => fs.readdirSync(units), [])) {
-    if (!name.endsWith('.mount')) continue;
-    const file = path.join(units, name);
-    const where = /^\s*Where\s*=\s*(\/.*?)\s*$/m.exec(readText(file))?.[1];
-    if (where !== undefined) found.push([path.resolve(where), file]);
+interface BootMount {
+  readonly point: string;
+  /** The file that defines it. */
+  readonly file: string;
+  readonly isOptional: boolean;
+}
+
+/** Lists the volumes that the system mounts when it boots. */
+function bootMounts({ fstab, units }: MountSources): BootMount[] {
+  const found = readTable(fstab)
+    .filter(({ options }) => !options.includes('noauto'))
+    .map(({ point, options }) => ({ point, file: fstab, isOptional: options.includes('nofail') }));
+  // `systemctl enable` links a unit into the `.wants` or `.requires` directory of another.
+  for (const links of namesIn(units).filter((name) => /\.(wants|requires)$/.test(name))) {
+    for (const name of namesIn(path.join(units, links)).filter((one) => one.endsWith('.mount'))) {
+      const file = path.join(units, name);
+      const where = /^\s*Where\s*=\s*(\/.*?)\s*$/m.exec(readText(file))?.[1];
+      if (where !== undefined)
+        found.push({ point: path.resolve(where), file, isOptional: links.endsWith('.wants') });
+    }
   }
   return found;
 }
 
 /** Reads a file in the format of fstab(5), which escapes white space in octal. */
-function mountPoints(file: string): string[] {
-  return [...readText(file).matchAll(/^[ \t]*[^#\s]\S*[ \t]+(\/\S*)/gm)].map(([, point = '']) =>
-    path.resolve(
+function readTable(file: string): { point: string; options: string[] }[] {
+  const entries = readText(file).matchAll(
+    /^[ \t]*[^#\s]\S*[ \t]+(\/\S*)(?:[ \t]+\S+[ \t]+(\S+))?/gm,
+  );
+  return [...entries].map(([, point = '', options = '']) => ({
+    point: path.resolve(
       point.replaceAll(/\\([0-7]{3})/g, (_, code: string) =>
         String.fromCharCode(Number.parseInt(code, 8)),
       ),
     ),
-  );
+    options: options.split(','),
+  }));
+}
+
+function namesIn(directory: string): string[] {
+  return ifReadable(() => fs.readdirSync(directory), []);
 }
 
 function contains(parent: string, child: string): boolean {

@@ -99,7 +99,7 @@ export function checkNewLogDirectory(member: string, directory: string): void {
       `--wal-dir ${directory} contains the data directory; use a dedicated directory`,
     );
   }
-  if (!holdsLog(directory)) return rejectMissingVolume(directory);
+  if (!holdsLog(directory)) return rejectMissingVolume(directory, 'data');
   if (isSamePath(recordedLogDirectory(member), directory)) return;
   throw storageError(
     'foreign',

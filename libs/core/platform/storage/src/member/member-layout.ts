@@ -33,7 +33,7 @@ export function checkDataDirectory(directory: string): readonly string[] {
   const member = path.join(directory, 'member');
   rejectNestedDirectory(directory);
   for (const name of ['raft', 'log', 'lock', 'snap']) rejectBrokenLink(path.join(member, name));
-  rejectMissingVolume(directory);
+  rejectMissingVolume(directory, 'data');
   rejectUnfinishedRestore(directory);
   return checkForEtcdData(member);
 }
