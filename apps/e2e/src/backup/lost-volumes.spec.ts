@@ -149,6 +149,24 @@ test.each([[AUTO_JOIN], [[]]])(
   },
 );
 
+test.each([[AUTO_JOIN], [[]]])(
+  'with only --backup-url, an empty start is reported if the directory was absent (%j)',
+  async (more) => {
+    cluster = await TestCluster.start({ members: 1, flags: [...more, '--backup-url', url] });
+    const [member] = cluster.members as [MemberSlot];
+    const findings = async (): Promise<string> =>
+      (await runApp('cli', ['doctor', '--endpoints', member.clientUrl])).stdout;
+    expect(await findings()).not.toContain('started-empty');
+    expect(member.process.output).not.toContain('absent or not writable');
+    await wipe(member);
+    fs.rmSync(archive, { recursive: true });
+    await restart();
+    await cluster.ready(WAIT_MS);
+    expect(await findings()).toMatch(/note +started-empty/);
+    expect(member.process.output).toContain('absent or not writable');
+  },
+);
+
 test('a restart just after a restore drill starts no recovery', async () => {
   cluster = await TestCluster.start({ members: 1, flags: ['--backup-url', url] });
   const [member] = cluster.members as [MemberSlot];

@@ -48,7 +48,7 @@ test('reports an empty start for a day, and for as long as the backup belongs to
     `conclave_server_started_empty_timestamp_seconds ${(NOW_MS - agoMs) / 1e3}`;
   const first = (state: string, more: string): string | undefined =>
     findings(STANDBY, inState(state, more))[0];
-  expect(first('streaming', started(DAY_MS))).toMatch(/^started-empty: .* at --restore-from$/);
+  expect(first('streaming', started(DAY_MS))).toMatch(/^started-empty: .* found no backup$/);
   expect(first('streaming', started(2 * DAY_MS))).toBeUndefined();
   expect(first('refused', started(2 * DAY_MS))).toMatch(/^started-empty: .* another cluster$/);
   const wrongKey = `${started(2 * DAY_MS)}\nconclave_archive_key_mismatch 1`;

@@ -145,7 +145,7 @@ function checkEmptyStart(
   const startedS = Math.max(0, ...members.map(({ metrics }) => metrics?.value(name) ?? 0));
   const isForeign = backup?.state === 'refused' && checkKeys(members).length === 0;
   if (startedS === 0 || (!isForeign && nowMs / 1_000 - startedS > DAY_S)) return [];
-  const what = `the cluster started empty ${ageText(startedS * 1_000, nowMs)} ago, because there was no backup at --restore-from`;
+  const what = `the cluster started empty ${ageText(startedS * 1_000, nowMs)} ago, because it found no backup`;
   return [
     {
       level: isForeign ? 'warning' : 'note',

@@ -170,7 +170,7 @@ export const SERVER_METRICS = [
   ),
   gauge(
     'conclave_server_started_empty_timestamp_seconds',
-    'Unix time at which this member created an empty cluster because --restore-from had no backup, or 0.',
+    'Unix time at which this member created an empty cluster while --restore-from had no backup, or the directory of --backup-url was absent or not writable. Otherwise 0.',
   ),
   gauge('conclave_upgrade_held', '1 while automatic finalization of an upgrade is held.'),
   gauge(

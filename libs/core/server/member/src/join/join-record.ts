@@ -49,7 +49,7 @@ export interface JoinRecord {
   readonly flagsDigest?: number | undefined;
   /** The restore flags that created the cluster. Initial members have them in `decision` instead. */
   readonly createdWith?: string | undefined;
-  /** The Unix time at which this member created an empty cluster, because `--restore-from` had no backup. */
+  /** The Unix time at which this member created an empty cluster, although a backup may have been missing. */
   readonly startedEmptyMs?: number | undefined;
   /** Whether this member requests its own promotion while it is a learner. */
   readonly promotes: boolean;

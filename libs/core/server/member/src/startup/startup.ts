@@ -243,7 +243,7 @@ export class Startup {
       case 'bootstrap':
       case 'restore': {
         const { decision, restorePoint } = plan;
-        const hasNoBackup = restorePoint === null && this.#flags.restore !== null;
+        const hasNoBackup = restorePoint === null && this.#reportNoBackup();
         const startedEmptyMs = hasNoBackup ? Math.floor(this.#ports.clock.wallMs()) : undefined;
         if (decision !== null) {
           const own = { decision, flagsDigest: flagsDigest(this.#flags), startedEmptyMs };
@@ -258,6 +258,19 @@ export class Startup {
       case 'replace':
         return yield* 'leader' in plan ? this.#apply(plan) : this.#create(plan, plan, null);
     }
+  }
+
+  /** Returns whether an empty start may have missed a backup. With `--restore-from`, the plan warns. */
+  #reportNoBackup(): boolean {
+    if (this.#flags.restore !== null) return true;
+    const { backups } = this.#observer.facts;
+    if (backups === undefined || 'unknown' in backups || !backups.isMissing) return false;
+    const message = 'the directory of --backup-url is absent or not writable';
+    this.#ports.probe.log('warn', `${message}; starting an empty cluster`, {
+      advice:
+        'if the cluster has existed, stop the members, mount the volume of the backup, and run `conclavectl recover restore`',
+    });
+    return true;
   }
 
   *#prepare({ request, step }: Plan & { readonly type: 'prepare' }): Steps<Plan> {

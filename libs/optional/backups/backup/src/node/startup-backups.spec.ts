@@ -3,24 +3,26 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NO_PROBE } from '@conclave/base';
 import type { NodeConfig } from '@conclave/node';
-import { StoreError } from '../store/object-store.js';
 import { BACKUPS_AT_STARTUP } from './startup-backups.js';
 
 const volume = fs.mkdtempSync(join(tmpdir(), 'volume-'));
-const config = { backupUrl: `file://${volume}/backups/prod`, backupKeyFile: '', restore: null };
-const read = () => BACKUPS_AT_STARTUP.read(config as NodeConfig, NO_PROBE);
+const read = (directory: string) =>
+  BACKUPS_AT_STARTUP.read(
+    { backupUrl: `file://${directory}`, backupKeyFile: '', restore: null } as NodeConfig,
+    NO_PROBE,
+  );
+const UNUSED = { isBackupUsed: false, point: null };
 
 afterEach(() => jest.restoreAllMocks());
+afterAll(() => fs.rmSync(volume, { recursive: true }));
 
-test('a missing directory that the member can create is unused', async () => {
-  expect(await read()).toEqual({ isBackupUsed: false, point: null });
+test('an empty directory is unused, and an absent one is also missing', async () => {
+  expect(await read(volume)).toEqual(UNUSED);
+  expect(await read(join(volume, 'backups/prod'))).toEqual({ ...UNUSED, isMissing: true });
 });
 
-test.each(['EACCES', 'EROFS'])('a missing directory below one with %s is unknown', async (code) => {
+test.each(['EACCES', 'EROFS'])('a directory with %s is missing, and no error', async (code) => {
   // Permissions do not apply to root, who may run the tests.
-  jest.spyOn(fs.promises, 'access').mockImplementation(async (directory) => {
-    throw Object.assign(new Error(), { code: directory === volume ? code : 'ENOENT' });
-  });
-  await expect(read()).rejects.toThrow(StoreError);
-  await expect(read()).rejects.toThrow(`${volume} is not writable`);
+  jest.spyOn(fs.promises, 'access').mockRejectedValue(Object.assign(new Error(), { code }));
+  expect(await read(volume)).toEqual({ ...UNUSED, isMissing: true });
 });

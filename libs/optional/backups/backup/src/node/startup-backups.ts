@@ -3,7 +3,6 @@
  * the point, and every member restores exactly that point, even if the archive has grown since.
  */
 import { access, constants } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeConfig, RestoreConfig, StartContext, StartupFeatures } from '@conclave/node';
@@ -88,8 +87,10 @@ async function readBackups(config: NodeConfig, probe: Probe): Promise<BackupFact
   let isBackupUsed = false;
   try {
     isBackupUsed = url !== '' && (await isUsed({ url, keyFile: backupKeyFile || null }));
-    if (url !== '' && !isBackupUsed) await requireWritable(url);
-    if (restore === null || !(await isUsed(restore))) return { isBackupUsed, point: null };
+    if (restore === null || !(await isUsed(restore))) {
+      const isMissing = url !== '' && !isBackupUsed && (await isMissingDirectory(url));
+      return { isBackupUsed, point: null, ...(isMissing && { isMissing }) };
+    }
     const point: RestorePoint = {
       ...(await pinPoint(restore, probe)),
       revisionGap: config.revisionGap,
@@ -160,26 +161,14 @@ async function isUsed({ url, keyFile }: Pick<ArchiveSource, 'url' | 'keyFile'>):
   return archive.timelines.length > 0 || archive.markerProblem?.code !== 'missing';
 }
 
-/**
- * A mount point belongs to root, and so does the directory that Docker creates in place of a missing one.
- * A location without a backup that this member cannot write is therefore no evidence of a first start.
- */
-async function requireWritable(url: string): Promise<void> {
+/** In place of a missing directory, Docker creates one that only root can write. */
+async function isMissingDirectory(url: string): Promise<boolean> {
   const location = parseStoreUrl(url);
-  if (location.type !== 'file') return;
-  for (let directory = location.directory; ; directory = dirname(directory)) {
-    const code = await access(directory, constants.W_OK).catch(
-      (error: NodeJS.ErrnoException) => error.code,
-    );
-    if (code === 'ENOENT' && directory !== dirname(directory)) continue;
-    if (code !== 'EACCES' && code !== 'EROFS') return;
-    throw new StoreError(
-      'use',
-      url,
-      `it has no backup, and ${directory} is not writable (${code}). If its volume is not mounted, mount ` +
-        "it, and restart the member's container, if any. Otherwise, let the member's user write the directory",
-    );
-  }
+  if (location.type !== 'file') return false;
+  return access(location.directory, constants.W_OK).then(
+    () => false,
+    () => true,
+  );
 }
 
 /** Creates the member in an empty directory. A failure or a crash leaves no member there. */
