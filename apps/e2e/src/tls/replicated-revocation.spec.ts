@@ -65,6 +65,7 @@ async function ok(...args: string[]): Promise<string> {
   return stdout;
 }
 
+const NOT_COMMITTED = 'Warning: nothing was committed';
 const failure = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) });
 
 function start(app: Bundle, name: string, flags: string[], env = {}, from = 'pki'): TestProcess {
@@ -230,6 +231,13 @@ test("a server's certificate is revoked only once all members report that it is 
         .code === 0,
   );
   expect(await revoke(at('copy/gateway.crt'))).toMatchObject(failure('all members'));
+  const list = fs.readFileSync(pki('revoked.crl'));
+  fs.cpSync(pki(), at('listed'), { recursive: true });
+  expect(await ctl('certs', 'revoke', at('listed'), at('copy/gateway.crt'))).toMatchObject({
+    ...failure('has not confirmed'),
+    stdout: expect.stringContaining('lists 2 revoked certificates'),
+  });
+  expect(fs.readFileSync(at('listed/revoked.crl'))).not.toEqual(list);
   expect(await revoke('ann')).toMatchObject({ code: 0, stderr: '' });
   expect(await results(certificateOf('user-bob'))).toEqual(ACCEPTED);
 });
@@ -342,12 +350,21 @@ test('the command fails if a flag or a variable selects a cluster that does not 
   await ok('certs', 'init', at('other'), '--hosts', 'localhost', '--users', 'ann');
   const args = ['certs', 'revoke', at('other'), 'ann'];
   const stdout = expect.stringContaining('Nothing is enforced yet');
-  for (const variables of [env, { ETCDCTL_ENDPOINTS: memberUrl }]) {
+  const incomplete = [
+    env,
+    { ETCDCTL_ENDPOINTS: memberUrl },
+    { ...env, ETCDCTL_CERT: at('deleted.crt') },
+  ];
+  for (const variables of incomplete) {
     const result = await runApp('cli', args, { env: variables });
-    expect(result).toMatchObject({ ...failure('was not contacted'), stdout });
+    expect(result).toMatchObject({
+      code: 0,
+      stdout,
+      stderr: expect.stringContaining(NOT_COMMITTED),
+    });
   }
   const unset = { ...env, ETCDCTL_ENDPOINTS: '', ETCDCTL_CERT: '' };
-  expect(await runApp('cli', args, { env: unset })).toMatchObject({ code: 0, stdout });
+  expect(await runApp('cli', args, { env: unset })).toMatchObject({ code: 0, stdout, stderr: '' });
   expect((await ctl('certs', 'revoke', at('other'))).code).toBe(2);
 });
 
@@ -375,6 +392,27 @@ test('with release 0.5.0, the command warns, and the lists that Compose hosts pu
   await ready(startGateway(`gateway-${RELEASE_0_5}`));
   await reports('bob', 1, 'these gateways run a release before 0.6.0');
   expect(await results(certificateOf('user-root'))).toEqual(ACCEPTED);
+}, 300_000);
+
+test('before finalization and with an old gateway, only a flag makes the command fail', async () => {
+  await bundleRelease(RELEASE_0_5);
+  const reports = async (stderr: string): Promise<void> => {
+    const args = ['certs', 'revoke', pki(), 'ann'];
+    expect(await ctl(...args)).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('lists 1 revoked certificate'),
+      stderr: expect.stringContaining(stderr),
+    });
+    expect((await ctl(...args, `--endpoints=${memberUrl}`)).code).toBe(1);
+  };
+  await ready(startMember(`node-${RELEASE_0_5}`));
+  await reports(NOT_COMMITTED);
+  await stopAll();
+  await ready(startMember());
+  await reports(NOT_COMMITTED);
+  await ok('upgrade', 'finalize');
+  await ready(startGateway(`gateway-${RELEASE_0_5}`));
+  await reports('Warning: these gateways run a release before 0.6.0');
 }, 300_000);
 
 test.each([

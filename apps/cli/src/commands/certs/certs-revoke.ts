@@ -48,9 +48,15 @@ import { isHostsDirectory, revokedByMember } from './issued-serials.js';
 
 export const certsRevoke = withFileErrors('certs', revoke, failureText);
 
+const NOT_COMMITTED = 'Warning: nothing was committed';
+
 interface RevokeCall extends RevocationOptions, Pick<CommandCall, 'out' | 'err'> {
   /** Also revokes a certificate that has open peer connections. */
   readonly force: boolean;
+  /** Only variables select the cluster, and the operator distributes the list, so it needs no commit. */
+  readonly isListUseful: boolean;
+  /** Whether a variable has the cluster's address. Otherwise, the default address is only a guess. */
+  readonly hasEndpoints: boolean;
 }
 
 async function revoke({ args, environment, out, err }: CommandCall): Promise<void> {
@@ -58,35 +64,31 @@ async function revoke({ args, environment, out, err }: CommandCall): Promise<voi
   const [path, ...names] = flags.words;
   if (!path) throw new UsageError('certs revoke requires a DIR argument');
   const directory = resolve(path);
-  const options = {
-    directory,
-    names,
-    days: orUsageError(readDays(flags)),
-    out,
-    err,
-    force: flags.bool('force'),
-  };
-  const cluster = connect(directory, flags, environment);
+  const hasEndpoints = ['ENDPOINTS', 'DISCOVERY_SRV'].some(
+    (name) => environment[`CONCLAVECTL_${name}`] || environment[`ETCDCTL_${name}`],
+  );
+  const isListUseful =
+    !hasConnectionFlag(flags) && !isHostsDirectory(directory) && signsList({ directory, names });
+  const days = orUsageError(readDays(flags));
+  const force = flags.bool('force');
+  const options = { directory, names, days, out, err, force, isListUseful, hasEndpoints };
+  let cluster: Endpoints | null = null;
+  let obstacle = `the variables name no client certificate from the CA in ${directory}`;
+  try {
+    cluster = connect(directory, flags, environment);
+  } catch (error) {
+    if (!isListUseful) throw error;
+    obstacle = `cannot connect to the cluster: ${failureText(error)}`;
+  }
   if (names.length === 0 && (cluster === null || !existsSync(listIn(directory)))) {
     throw new UsageError('certs revoke requires a user name or a certificate file');
   }
   await withDirectoryLock(directory, async () => {
-    if (cluster === null) out.line(offlineText(directory, await revokeCertificates(options)));
-    else await revokeInCluster(cluster, options).finally(() => cluster.close());
+    if (cluster !== null) return revokeInCluster(cluster, options).finally(() => cluster.close());
+    out.line(offlineText(directory, await revokeCertificates(options)));
+    if (hasEndpoints || settingOf(flags, environment, 'cert') !== '')
+      err.print(`${NOT_COMMITTED}: ${obstacle}`);
   });
-  const variables = clusterVariables(environment);
-  if (cluster !== null || variables.length === 0) return;
-  throw new Error(
-    `the cluster of ${variables.join(' and ')} was not contacted, because the environment has no client certificate from the CA in ${directory}\n` +
-      'Repeat this command with --endpoints. If you need only the list, unset the variables.',
-  );
-}
-
-/** Lists the variables that are set, and would select a cluster for any other command. */
-function clusterVariables(environment: Environment): string[] {
-  return ['ENDPOINTS', 'DISCOVERY_SRV', 'CERT']
-    .flatMap((name) => [`CONCLAVECTL_${name}`, `ETCDCTL_${name}`])
-    .filter((name) => environment[name]);
 }
 
 function hasConnectionFlag(flags: Flags): boolean {
@@ -118,7 +120,7 @@ function isIssuedIn(directory: string, certFile: string): boolean {
 }
 
 async function revokeInCluster(cluster: Endpoints, call: RevokeCall): Promise<void> {
-  const { directory, names, out } = call;
+  const { directory, names, out, err } = call;
   const isHost = isHostsDirectory(directory);
   // On a host without the CA's key, only the list keeps `renewal` from installing the next certificate.
   if (names.length > 0 && isHost) requireCa(directory, 'the revocation list');
@@ -142,9 +144,9 @@ async function revokeInCluster(cluster: Endpoints, call: RevokeCall): Promise<vo
   if (signsList(call)) out.print(summaryText(await writeRevocations(call, plan)));
   retireUsers(call, plan);
   if (outdated.length === 0) return;
-  throw new Error(
-    `these gateways run a release before 0.6.0, and enforce only --client-crl-file: ${outdated.join(', ')}; upgrade or stop them`,
-  );
+  const text = `these gateways run a release before 0.6.0, and enforce only --client-crl-file: ${outdated.join(', ')}; upgrade or stop them`;
+  if (!call.isListUseful) throw new Error(text);
+  err.print(`Warning: ${text}`);
 }
 
 /** If a user's files remained, the next `certs renew` would issue a valid certificate. */
@@ -161,22 +163,23 @@ async function fallBackToList(
   plan: RevocationPlan,
   cause: unknown,
 ): Promise<void> {
-  const { directory, out, err } = call;
+  const { directory, out, err, isListUseful, hasEndpoints } = call;
   const reason = `the cluster has not confirmed the revocation: ${failureText(cause)}`;
   const failure = (advice: string): Error => new Error(`${reason}\n${advice}`, { cause });
   // Servers may load the list, and every later revocation commits it.
   if (reason.includes(CERTIFICATE_IN_USE)) throw failure('Nothing was changed.');
-  if (plan.hasServer && !isUnsupported(cause)) {
+  if (plan.hasServer && !isUnsupported(cause) && !isListUseful) {
     throw failure(
       "A server's certificate is revoked only while all members respond. Start or remove those that are down, and repeat this command.",
     );
   }
-  if (signsList(call)) out.print(summaryText(await writeRevocations(call, plan)));
+  const summary = signsList(call) ? await writeRevocations(call, plan) : null;
   const advice = isUnsupported(cause)
     ? 'Upgrade the cluster to 0.6.0 or later, finalize the upgrade, and repeat this command.'
     : 'Correct the error, and repeat this command.';
   try {
     if (isUnsupported(cause) && isHostsDirectory(directory)) {
+      if (summary !== null) out.print(summaryText(summary));
       await publishList(cluster, directory).catch((error: unknown) => {
         throw failure(
           `${advice} The list has not reached the other hosts either: ${failureText(error)}`,
@@ -186,7 +189,11 @@ async function fallBackToList(
       err.print(
         'Warning: until the upgrade is finalized, this command may miss certificates that another host has issued; run it on every host',
       );
+    } else if (summary !== null && isListUseful && (isUnsupported(cause) || !hasEndpoints)) {
+      out.line(offlineText(directory, summary));
+      err.print(`${NOT_COMMITTED}: ${failureText(cause)}`);
     } else {
+      if (summary !== null) out.print(summaryText(summary));
       throw failure(
         `${advice} Until then, only a server's --client-crl-file can reject the certificates.`,
       );

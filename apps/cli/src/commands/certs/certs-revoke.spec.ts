@@ -1,0 +1,38 @@
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { CommandCall } from '../../shared/command.js';
+import { Endpoints } from '../../shared/connection/endpoints.js';
+import { initCertificates } from './certificate-directory.js';
+import { certsRevoke } from './certs-revoke.js';
+
+test('an unreachable cluster is an error only if a variable names it', async () => {
+  jest.spyOn(Endpoints.prototype, 'request').mockRejectedValue(new Error('connection refused'));
+  const parent = fs.mkdtempSync(join(tmpdir(), 'revoke-'));
+  const directory = join(parent, 'pki');
+  await initCertificates({ directory, hosts: ['localhost'], users: ['root', 'ann'], days: 1 });
+  const [out, err] = [
+    { print() {}, line() {}, flush() {} },
+    { print: jest.fn(), flush() {} },
+  ];
+  const revoke = (more: object) => {
+    const environment = {
+      ETCDCTL_CERT: join(directory, 'user-root.crt'),
+      ETCDCTL_KEY: join(directory, 'user-root.key'),
+      ...more,
+    };
+    return certsRevoke({
+      args: [directory, 'ann'],
+      environment,
+      out,
+      err,
+    } as unknown as CommandCall);
+  };
+  await revoke({});
+  expect(err.print.mock.calls).toEqual([['Warning: nothing was committed: connection refused']]);
+  expect(fs.existsSync(join(directory, 'revoked.crl'))).toBe(true);
+  await expect(revoke({ ETCDCTL_ENDPOINTS: 'https://a.invalid:2379' })).rejects.toThrow(
+    'has not confirmed',
+  );
+  fs.rmSync(parent, { recursive: true });
+});
