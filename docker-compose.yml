@@ -24,7 +24,6 @@ services:
       setup: { condition: service_completed_successfully }
     environment:
       CONCLAVE_DISCOVERY_INITIAL_TOKENS: ${CONCLAVE_TOKEN:-conclave-compose}=3
-      CONCLAVE_DISCOVERY_FIXED_SIZE: ${CONCLAVE_DISCOVERY_FIXED_SIZE:-true}
       CONCLAVE_DISCOVERY_TOKEN_TTL: '0'
     ports: ['127.0.0.1:${DISCOVERY_PORT:-8087}:8087']
     volumes: ['discovery-data:/data']

@@ -76,7 +76,7 @@ services:
       CONCLAVE_LISTEN_PEER_URLS: http://0.0.0.0:2380
       CONCLAVE_LISTEN_METRICS_URLS: http://0.0.0.0:2381
       CONCLAVE_AUTO_JOIN: ${CONCLAVE_AUTO_JOIN:-${ETCD_AUTO_JOIN:-true}}
-      # For the profile five-members. After a recovery, any member may be the last to rejoin.
+      # The profile five-members exceeds the size of the token on purpose.
       CONCLAVE_GROW_TO: ${CONCLAVE_GROW_TO:-${ETCD_GROW_TO:-5}}
       # In .env, this would apply to every member.
       CONCLAVE_FORCE_NEW_CLUSTER: ''

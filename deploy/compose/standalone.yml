@@ -27,7 +27,6 @@ services:
   conclave-discovery:
     <<: *conclave
     command: [conclave-discovery, --data-dir=/data, --listen-client-urls=http://0.0.0.0:2379, --initial-tokens=development=3, --token-ttl=0]
-    environment: { CONCLAVE_DISCOVERY_FIXED_SIZE: 'true' }
     volumes: ['conclave-discovery-data:/data']
   conclave1:
     <<: *conclave-member

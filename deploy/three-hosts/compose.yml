@@ -169,7 +169,6 @@ services:
       <<: *no-backup
       CONCLAVE_DISCOVERY_DATA_DIR: /data
       CONCLAVE_DISCOVERY_INITIAL_TOKENS: ${CONCLAVE_TOKEN}=3
-      CONCLAVE_DISCOVERY_FIXED_SIZE: ${CONCLAVE_DISCOVERY_FIXED_SIZE:-true}
       # The port needs no credentials, so it must not create further tokens.
       CONCLAVE_DISCOVERY_MAX_TOKENS: ${CONCLAVE_DISCOVERY_MAX_TOKENS:-1}
       CONCLAVE_DISCOVERY_TOKEN_TTL: '0'

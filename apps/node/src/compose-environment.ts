@@ -4,8 +4,8 @@ import * as path from 'node:path';
 import type { Environment } from '@conclave/process';
 import { writeFileDurablySync } from '@conclave/storage/files';
 
-/** These belong to Compose and to the gateways, so the member must not report them as unrecognized. */
-const FOREIGN = /^CONCLAVE_(IMAGE|TOKEN|NETWORK|BACKUP_VOLUME|GATEWAY_.*)$/;
+/** These belong to Compose and to the other servers, so the member must not report them as unrecognized. */
+const FOREIGN = /^CONCLAVE_(IMAGE|TOKEN|NETWORK|BACKUP_VOLUME|DISCOVERY_FIXED_SIZE|GATEWAY_.*)$/;
 
 /** The stream gets 4 GiB of the 10 GiB in nats.conf. An existing one keeps its settings. */
 const FEED_DEFAULTS = {

@@ -32,7 +32,6 @@ spec:
           {{- include "conclave.args" (list (include "conclave.discoveryFlags" . | fromYaml) $values.flags) | nindent 10 }}
           env:
             {{- include "conclave.discoveryTokenEnv" . | nindent 12 }}
-            - { name: CONCLAVE_DISCOVERY_FIXED_SIZE, value: "true" }
             - name: CLUSTER_SIZE
               valueFrom:
                 configMapKeyRef: { name: {{ include "conclave.name" . }}-membership, key: size }

@@ -36,10 +36,10 @@
         {{- end }}
         {{- if .Values.discovery.enabled }}
         {{- include "conclave.discoveryTokenEnv" . | nindent 8 }}
-        {{- /* The token keeps the size of the first installation. */}}
-        - name: CONCLAVE_GROW_TO
-          valueFrom:
-            configMapKeyRef: { name: {{ include "conclave.name" . }}-membership, key: size }
+        {{- if not (hasKey ($values.flags | default dict) "grow-to") }}
+        {{- /* Scaling restarts no pod, so any size counts as intended. Older images reject the flag. */}}
+        - { name: CONCLAVE_GROW_TO, value: "1000" }
+        {{- end }}
         {{- if .Values.tls.enabled }}
         - { name: NODE_EXTRA_CA_CERTS, value: /etc/conclave/tls/ca.crt }
         {{- end }}

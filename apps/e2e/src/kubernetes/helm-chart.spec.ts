@@ -135,6 +135,23 @@ withHelm(
   },
 );
 
+withHelm(
+  'the discovery token admits any number of pods, unless the values set a limit',
+  async () => {
+    const growTo = (objects: Record<string, Manifest>): Manifest =>
+      containerOf(objects['StatefulSet/kv-conclave']).env.find(
+        ({ name }: Manifest) => name === 'CONCLAVE_GROW_TO',
+      );
+    const discovery = { enabled: true };
+    const open = await render({ discovery });
+    expect(JSON.stringify(open)).not.toMatch(/fixed.size/i);
+    expect(Number(growTo(open).value)).toBeGreaterThan(9);
+    expect(
+      growTo(await render({ discovery, members: { flags: { 'grow-to': 5 } } })),
+    ).toBeUndefined();
+  },
+);
+
 withHelm('this release and release 356e954 accept every flag that the chart passes', async () => {
   await bundleRelease(OLDEST_REVERSIBLE_RELEASE);
   const programs = [

@@ -179,3 +179,11 @@ test('a stage of a CA rotation waits until the previous one has been deployed', 
   for (let repeat = 0; repeat < 2; repeat++) expect(await run('trust')).toBe(0);
   await expect(run('issue')).rejects.toThrow('rotate-ca trust');
 });
+
+test("a member ignores the discovery service's variable in .env, but not its own", () => {
+  setUp({});
+  const env = startMember({ CONCLAVE_DISCOVERY_FIXED_SIZE: 'true', CONCLAVE_DISCOVERY_SRV: 'a' });
+  expect(Object.keys(env).filter((name) => name.includes('DISCOVERY'))).toEqual([
+    'CONCLAVE_DISCOVERY_SRV',
+  ]);
+});
