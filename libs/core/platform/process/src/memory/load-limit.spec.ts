@@ -1,3 +1,4 @@
+import fs from 'node:fs';
 import { STATE_SHARE_MAX, memoryShare } from '@conclave/base';
 import type { HardLimits } from './hard-limits.js';
 import { loadLimit } from './load-limit.js';
@@ -52,4 +53,20 @@ test('--memory-limit does not reduce the memory for a request', () => {
   const idle = { heapBytes: 247 * MIB, totalBytes: 472 * MIB };
   expect(memberCapacity(CONTAINER).idle).toMatchObject(idle);
   expect(memberCapacity(CONTAINER, { bytes: 128 * MIB, source: 'flag' }).idle).toMatchObject(idle);
+});
+
+test.each([
+  [500, true],
+  [100, false],
+])('reads its own %d MiB at /proc/self, which is valid in any PID namespace', (mib, isExceeded) => {
+  const read = jest
+    .spyOn(fs, 'readFileSync')
+    .mockImplementation((file) =>
+      file === '/proc/self/status' ? `RssAnon: ${mib * 1024} kB` : '',
+    );
+  try {
+    expect(loadLimit(limits(512, 2 ** 20)).isExceeded(LARGE)).toBe(isExceeded);
+  } finally {
+    read.mockRestore();
+  }
 });

@@ -75,7 +75,7 @@ function neededMib(needed: Footprint, limit: keyof HardLimits): number {
 function usedMemory(): UsedMemory {
   const memory = processMemory();
   return {
-    used: () => ({ heapBytes: oldGenerationBytes(), totalBytes: anonymousBytes(process.pid) }),
+    used: () => ({ heapBytes: oldGenerationBytes(), totalBytes: anonymousBytes('self') }),
     collect() {
       memory.collect();
       memory.trim();
@@ -83,8 +83,11 @@ function usedMemory(): UsedMemory {
   };
 }
 
-/** The resident size without mapped files. It is 0 if the process has exited, and except on Linux. */
-export function anonymousBytes(pid: number | undefined): number {
+/**
+ * The resident size without mapped files. It is 0 if the process has exited, and except on Linux. For this
+ * process, pass `self`, because `/proc` may belong to another PID namespace.
+ */
+export function anonymousBytes(pid: number | 'self' | undefined): number {
   return 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(readOrEmpty(`/proc/${pid}/status`))?.[1] ?? 0);
 }
 
