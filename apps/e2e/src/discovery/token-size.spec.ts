@@ -42,12 +42,13 @@ async function expectWait(first: JoiningMember, flags: string[]): Promise<Joinin
 
 test('a fixed size survives a restart of the service, and only --grow-to exceeds it', async () => {
   await (await startService('--fixed-size')).stop('SIGTERM');
-  await startService();
+  const service = await startService();
   const first = await start('first', v2Flags());
   const extra = await expectWait(first, v2Flags());
   environment.restartMember('conclave', extra, [...v2Flags(), '--grow-to', '2']);
   await logged(extra, PROMOTED);
   expect(await doctor(first)).not.toContain('token-outgrown');
+  expect(service.output).not.toContain('not in the catalogue');
 });
 
 test('a fixed size in a shared backend applies to v2 and v3 discovery', async () => {

@@ -20,6 +20,8 @@ const GATEWAY_ONLY = /^conclave_router_/;
 const COMMON = new Set<string>([
   ...PROCESS_METRICS.map(({ name }) => name),
   'conclave_event_loop_delay_seconds',
+  'conclave_overloaded',
+  'conclave_overloaded_client_ratio',
   'conclave_otlp_exports_total',
   'conclave_log_lines_dropped_total',
   'conclave_metric_series_dropped_total',
