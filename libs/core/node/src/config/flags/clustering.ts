@@ -57,7 +57,8 @@ export const CLUSTERING = defineFlags([
     'duration',
     '0s',
     'With --auto-join, remove a voting member that has been unreachable for this long once a new ' +
-      'member of any name has caught up. 0 disables it. Set it on every member. It also replaces the ' +
+      'member of any name has caught up. If the discovery token has a fixed size and the cluster is ' +
+      'full, the removal comes first. 0 disables it. Set it on every member. It also replaces the ' +
       '15 minutes for which a host with a duplicate --name waits.',
   ],
   [
