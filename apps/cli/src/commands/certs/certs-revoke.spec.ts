@@ -13,7 +13,7 @@ test('an unreachable cluster is an error only if a variable names it', async () 
   await initCertificates({ directory, hosts: ['localhost'], users: ['root', 'ann'], days: 1 });
   const [out, err] = [
     { print() {}, line() {}, flush() {} },
-    { print: jest.fn(), flush() {} },
+    { print: jest.fn(), line: jest.fn(), flush() {} },
   ];
   const revoke = (more: object) => {
     const environment = {
@@ -28,11 +28,10 @@ test('an unreachable cluster is an error only if a variable names it', async () 
       err,
     } as unknown as CommandCall);
   };
-  await revoke({});
+  expect(await revoke({})).toBe(0);
   expect(err.print.mock.calls).toEqual([['Warning: nothing was committed: connection refused']]);
   expect(fs.existsSync(join(directory, 'revoked.crl'))).toBe(true);
-  await expect(revoke({ ETCDCTL_ENDPOINTS: 'https://a.invalid:2379' })).rejects.toThrow(
-    'has not confirmed',
-  );
+  expect(await revoke({ ETCDCTL_ENDPOINTS: 'https://a.invalid:2379' })).toBe(1);
+  expect(err.line).toHaveBeenCalledWith(expect.stringContaining('has not confirmed'));
   fs.rmSync(parent, { recursive: true });
 });
