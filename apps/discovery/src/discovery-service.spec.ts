@@ -1,6 +1,7 @@
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { NO_PROBE } from '@conclave/base';
 import type { Telemetry } from '@conclave/telemetry';
 import { loadConfig } from './config.js';
 import { DiscoveryService } from './discovery-service.js';
@@ -21,8 +22,7 @@ test('creates no registry on a volume that is not mounted', async () => {
   const args = ['--data-dir', join(volume, 'tokens'), '--listen-client-urls=http://127.0.0.1:0'];
   const loaded = loadConfig(args, {});
   if (loaded.type !== 'run') throw new Error(JSON.stringify(loaded));
-  await expect(DiscoveryService.start(loaded.config, {} as Telemetry, () => {})).rejects.toThrow(
-    'which is not mounted',
-  );
+  const started = DiscoveryService.start(loaded.config, NO_PROBE as Telemetry, () => {});
+  await expect(started.then((service) => service.stop())).rejects.toThrow('which is not mounted');
   expect(fs.readdirSync(volume)).toEqual([]);
 });
