@@ -3,6 +3,7 @@
  * cluster, and the first response is no evidence. The `choose` functions return the responders of the
  * chosen cluster, or null if the gateway must wait.
  */
+import { isSameCluster } from '@conclave/recovery';
 import type { MembersFrame } from '@conclave/wire';
 
 /** A member that has responded at `url`, and that the gateway does not use yet. */
@@ -88,14 +89,14 @@ function publishedCluster({ responders, publishedId }: ChoiceFacts): Cluster | n
 
 /** Clusters that were bootstrapped with the same flags have the same ID, but different origins. */
 function clustersOf(responders: readonly Responder[]): Cluster[] {
-  const originOf = ({ report }: Responder): number => report.timeline?.origin ?? 0;
+  const idOf = ({ clusterId, report }: Responder): { clusterId: bigint; origin: number } => ({
+    clusterId,
+    origin: report.timeline?.origin ?? 0,
+  });
   const clusters: [Responder, ...Responder[]][] = [];
-  // A member reports the origin 0 until it has applied its first entries.
-  for (const one of responders.toSorted((a, b) => originOf(b) - originOf(a))) {
-    const own = clusters.find(
-      ([first]) =>
-        first.clusterId === one.clusterId && [0, originOf(first)].includes(originOf(one)),
-    );
+  // A member reports the origin 0 until it has applied its first entries, so it must not start a group.
+  for (const one of responders.toSorted((a, b) => idOf(b).origin - idOf(a).origin)) {
+    const own = clusters.find(([first]) => isSameCluster(idOf(first), idOf(one)) !== 'no');
     if (own === undefined) clusters.push([one]);
     else own.push(one);
   }

@@ -6,12 +6,8 @@
  * changes to that timeline only if a later recovery created it, it has a leader, and the current one has
  * had none for a while. It never changes to a clone, a reverted disk or a timeline that it has left.
  */
-import {
-  type TimelineSummary,
-  type MembersFrame,
-  SUMMARY_EPOCHS_MAX,
-  haveForked,
-} from '@conclave/wire';
+import { areForked, copyOfSummary } from '@conclave/recovery';
+import { type MembersFrame, SUMMARY_EPOCHS_MAX, type TimelineSummary } from '@conclave/wire';
 
 /** Longer than an election. */
 const LEADERLESS_MS = 10_000;
@@ -53,7 +49,9 @@ export class ServedTimeline {
     if (timeline === undefined) return 'same';
     const summary = this.#summary;
     const isOther =
-      summary !== null && (haveForked(summary, timeline) || this.#isFarBehind(frame, summary));
+      summary !== null &&
+      (areForked(copyOfSummary(summary), copyOfSummary(timeline)) ||
+        this.#isFarBehind(frame, summary));
     if (isOther) {
       this.#leaderMs.delete(linkId);
       if (this.hasLeader(nowMs) || leaderId === 0n) return 'other';

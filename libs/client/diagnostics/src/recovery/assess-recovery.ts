@@ -4,8 +4,16 @@
  * Invariant: unless the operator accepts the risk by name, no action discards a write that a copy is known
  * to have committed, starts a second cluster beside a quorum, or gives up data that a quorum needs.
  */
-import { hexId, quorumOf } from '@conclave/base';
+import { hexId } from '@conclave/base';
 import type { RecoveryAction, Risk } from '@conclave/member';
+import {
+  areForked,
+  copiesAhead,
+  formsQuorum,
+  haveDifferentBackups,
+  isServing,
+  retainedIndex,
+} from '@conclave/recovery';
 import { listOf } from '../wording.js';
 import {
   type ArchiveCopy,
@@ -13,10 +21,6 @@ import {
   type MemberCopy,
   type NamedMember,
   type Survey,
-  areForked,
-  copiesAhead,
-  haveDifferentBackups,
-  retainedIndex,
 } from './copies.js';
 import { lossesOf, uncheckedMembers, unseenLosses, damagedRows } from './losses.js';
 import { type Situation, hasUnusableData, isMemberCopy, situationOf } from './situation.js';
@@ -81,11 +85,6 @@ interface View extends RecoveryContext {
   readonly others: readonly MemberCopy[];
 }
 
-/** A member that has just lost its leader still reports one, so the voters are counted too. */
-function isServing(copy: MemberCopy, running: readonly MemberCopy[]): boolean {
-  return copy.hasLeader && formQuorum(copy, running);
-}
-
 /**
  * Returns `electing` if the running members are a quorum without a leader. The member `name` does not
  * count if the others are a quorum, because it may be the first or the last to report a leader.
@@ -97,17 +96,9 @@ export function quorumState(
   const running = copies.filter((copy): copy is MemberCopy => copy.type === 'running');
   for (const group of [running.filter((copy) => copy.name !== name), running]) {
     if (group.some((one) => isServing(one, group))) return 'serving';
-    if (group.some((one) => formQuorum(one, group))) return 'electing';
+    if (group.some((one) => formsQuorum(one, group) === 'yes')) return 'electing';
   }
   return 'none';
-}
-
-function formQuorum(reference: MemberCopy, copies: readonly MemberCopy[]): boolean {
-  const voters = reference.members.filter(({ isLearner }) => !isLearner);
-  const up = voters.filter(({ id }) =>
-    copies.some((copy) => copy.memberId === id && !areForked(reference, copy)),
-  );
-  return up.length >= quorumOf(voters.length);
 }
 
 /** Whether `own` is a member of the cluster that `copy` runs in, and can run on its data there. */
@@ -158,12 +149,12 @@ function assessContinue(view: View, own: MemberCopy): Assessment {
       ? `the cluster has a quorum, and ${name} is one of its members`
       : `a leader is reported by ${labelsOf(led)}, so ${name} would start a second cluster; ${advice}`;
     objections.unshift({ risk: 'live-quorum', text, isNeedless });
-  } else if (others.length > 0 && formQuorum(own, voting)) {
+  } else if (others.length > 0 && formsQuorum(own, voting) === 'yes') {
     const text = `${name} forms a quorum with ${labelsOf(others)}; start it as usual, or repair the network`;
     objections.unshift({ risk: 'live-quorum', text });
   }
   const loses = [...lossesOf(own, situation), ...damagedRows(own), ...unseenLosses(situation)];
-  const isAlone = own.members.length === 1 && formQuorum(own, [own]);
+  const isAlone = own.members.length === 1 && formsQuorum(own, [own]) === 'yes';
   if (!isAlone || own.isUnusable || objections.length > 0)
     return { objections, loses, warning: uncheckedMembers(own, others, situation) };
   // A pending request must be replaced, or the next start would carry it out.

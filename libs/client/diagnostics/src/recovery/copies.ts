@@ -1,7 +1,7 @@
-/** Compares copies of a cluster's data by their Raft logs. */
-import { type Index, hexId, type Damage } from '@conclave/base';
+/** The copies of a cluster's data that `conclavectl recover` and `conclavectl doctor` have found. */
+import { hexId, type Damage } from '@conclave/base';
 import type { DataSummary } from '@conclave/member';
-import { lastCommonIndex } from '@conclave/statemachine';
+import { isSameCluster } from '@conclave/recovery';
 
 export interface MemberCopy extends DataSummary {
   readonly type: 'running' | 'directory';
@@ -68,77 +68,16 @@ export interface Survey {
  * restored from this one, or be the one that it has replaced, so its data may be newer.
  */
 export function selectCluster(survey: Survey, clusterId = survey.copies[0]?.clusterId): Survey {
-  const others = survey.copies.filter((copy) => copy.clusterId !== clusterId);
+  const others = survey.copies.filter((copy) => isSameCluster(copy, { clusterId }) === 'no');
   const notes = others.map(
     (copy) => `${copy.label} belongs to another cluster, ${hexId(copy.clusterId)}`,
   );
   return {
     ...survey,
-    copies: survey.copies.filter((copy) => copy.clusterId === clusterId),
+    copies: survey.copies.filter((copy) => !others.includes(copy)),
     unreadable: [...survey.unreadable, ...others.map(({ label }) => label)],
     notes: [...survey.notes, ...notes],
   };
-}
-
-/** Sorts the most up-to-date log first (Raft paper, section 5.4.1). */
-export function newestFirst(a: Copy, b: Copy): number {
-  return b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex;
-}
-
-/** Returns the last index up to which `choice` has every entry of `other` that may be committed. */
-export function retainedIndex(choice: Copy, other: Copy): Index {
-  if (choice.type === 'archive' || other.type === 'archive') {
-    return fits(choice, other) && fits(other, choice) ? retainedByTerm(choice, other) : 0;
-  }
-  const hasEpochs = choice.epochs.length > 0 && other.epochs.length > 0;
-  if (hasEpochs) return lastCommonIndex(choice, other);
-  // The point at which they forked is then unknown.
-  return provesFork(choice, other) || provesFork(other, choice) ? 0 : retainedByTerm(choice, other);
-}
-
-/**
- * For copies of which one has no epochs. `copy` proves a fork if it has found one, or if it starts an
- * epoch where `other` has committed another entry.
- */
-function provesFork(copy: MemberCopy, other: MemberCopy): boolean {
-  if (copy.forkedPeers?.includes(other.memberId)) return true;
-  return copy.epochs.some(({ index }) => index <= Math.min(copy.commitIndex, other.commitIndex));
-}
-
-/** Without epochs, this relies on Raft: a log with a later term has all earlier committed entries. */
-function retainedByTerm(choice: Copy, other: Copy): Index {
-  const certain = choice.lastTerm >= other.lastTerm ? choice.lastIndex : choice.commitIndex;
-  return Math.min(certain, other.lastIndex);
-}
-
-/** A cluster that was created again with the same flags has the same cluster ID, and similar terms. */
-export function haveDifferentBackups(a: Copy, b: Copy): boolean {
-  return Boolean(a.archiveId && b.archiveId && a.archiveId !== b.archiveId);
-}
-
-/** False if `copy` is the backup, and its last entry cannot belong to the timeline of `member`. */
-function fits(copy: Copy, member: Copy): boolean {
-  if (copy.type !== 'archive' || member.type === 'archive') return true;
-  if (haveDifferentBackups(copy, member)) return false;
-  const { lastIndex: index, lastTerm: term } = copy;
-  const known = [...member.epochs, { index: member.lastIndex, term: member.lastTerm }];
-  // Terms never decrease along a log. Only a committed entry is evidence.
-  return known
-    .filter((entry) => entry.index <= member.commitIndex)
-    .every(
-      (entry) =>
-        (entry.index > index || entry.term <= term) && (entry.index < index || entry.term >= term),
-    );
-}
-
-/** Reports whether each copy has committed entries that the other lacks. */
-export function areForked(a: Copy, b: Copy): boolean {
-  return retainedIndex(a, b) < b.commitIndex && retainedIndex(b, a) < a.commitIndex;
-}
-
-/** Returns the copies that have committed entries which `choice` lacks. */
-export function copiesAhead(choice: Copy, copies: readonly Copy[]): Copy[] {
-  return copies.filter((other) => retainedIndex(choice, other) < other.commitIndex);
 }
 
 export function damagedPart(copy: Copy): Damage['part'] | undefined {

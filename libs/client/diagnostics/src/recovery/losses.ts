@@ -1,7 +1,8 @@
 /** Describes the writes that a recovery would lose. */
 import { quorumOf } from '@conclave/base';
+import { lostEntries } from '@conclave/recovery';
 import { listOf, plural } from '../wording.js';
-import { type Copy, type MemberCopy, retainedIndex, damagedPart } from './copies.js';
+import { type Copy, type MemberCopy, damagedPart } from './copies.js';
 import {
   type ListedMember,
   type Situation,
@@ -19,12 +20,12 @@ export function lostVoters({ missing, unusable }: Situation): ListedMember[] {
 export function lossesOf(choice: Copy, { copies }: Pick<Situation, 'copies'>): string[] {
   const holders = new Map<string, string[]>();
   for (const other of copies) {
-    const retained = retainedIndex(choice, other);
-    if (retained >= other.lastIndex) continue;
+    const lost = lostEntries(choice, other);
+    if (lost === 'none') continue;
     const text =
-      retained === 0
+      lost === 'unknown'
         ? 'the separate timeline'
-        : `up to ${plural(other.lastIndex - retained, 'log entry', 'log entries')} (index ${retained + 1} to ${other.lastIndex})`;
+        : `up to ${plural(lost.last - lost.first + 1, 'log entry', 'log entries')} (index ${lost.first} to ${lost.last})`;
     holders.set(text, [...(holders.get(text) ?? []), other.label]);
   }
   return [...holders].map(([text, labels]) => `${text} of ${listOf(labels)}`);

@@ -5,17 +5,9 @@
  * every source, and all sources could be compared.
  */
 import { hexId } from '@conclave/base';
+import { areForked, newestCopy, newestFirst, retainedIndex } from '@conclave/recovery';
 import { listOf } from '../wording.js';
-import {
-  type Copy,
-  type MemberCopy,
-  type Survey,
-  areForked,
-  copiesAhead,
-  newestFirst,
-  retainedIndex,
-  damagedPart,
-} from './copies.js';
+import { type Copy, type MemberCopy, type Survey, damagedPart } from './copies.js';
 import { lossesOf, lostVoters, uncheckedMembers, unseenLosses, damagedRows } from './losses.js';
 import {
   type RecoveryStep,
@@ -100,7 +92,7 @@ export function planRecovery(
   else if (!hasQuorum) choices = outageChoices(situation, notes);
   const hasStoredCopy = copies.some(({ type }) => type !== 'running');
   if (choices.length + notes.length === 0 && !hasStoredCopy) return null;
-  if (completeCopy(copies) === undefined && copies.length > 0) {
+  if (newestCopy(copies) === undefined && copies.length > 0) {
     notes.push(
       'the copies are on different timelines, so none has all writes; a higher term or index does not mean newer data',
     );
@@ -110,7 +102,7 @@ export function planRecovery(
 
 export function describeCopies(survey: Survey): RecoveryPlan['copies'] {
   const situation = situationOf(survey);
-  const newest = completeCopy(situation.copies);
+  const newest = newestCopy(situation.copies);
   return situation.copies.map((copy) => {
     const { label, type, lastIndex, lastTerm } = copy;
     const isNewest = newest !== undefined && newestFirst(copy, newest) === 0;
@@ -132,11 +124,6 @@ function uncommittedNotes({ copies, serving }: Situation): string[] {
   });
 }
 
-/** Returns the newest copy, unless another has committed entries that it lacks. */
-function completeCopy(copies: readonly Copy[]): Copy | undefined {
-  return copies.find((one) => copiesAhead(one, copies).length === 0);
-}
-
 function detailOf(copy: Copy, { members }: Situation): string {
   if (copy.type === 'archive') {
     return `timeline ${copy.timeline}, revision ${copy.revision}, ${copy.time}`;
@@ -151,7 +138,7 @@ function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] 
   // The members that seem lost may only be unreachable.
   if (tlsFindings(situation).length > 0) return [];
   const isComparable = unknown.length === 0 && copies.every((one) => damagedPart(one) !== 'log');
-  const complete = isComparable ? completeCopy(copies) : undefined;
+  const complete = isComparable ? newestCopy(copies) : undefined;
   const newest = complete && damagedPart(complete) !== 'state' ? complete : undefined;
   if (copies.length + unknown.length > 0 && copies.every((one) => damagedPart(one) === 'state')) {
     notes.push(

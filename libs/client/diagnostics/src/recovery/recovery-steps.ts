@@ -7,16 +7,9 @@
  */
 import type { Index } from '@conclave/base';
 import type { Risk } from '@conclave/member';
+import { areForked, copiesAhead, lostEntries, retainedIndex } from '@conclave/recovery';
 import { Feature } from '@conclave/statemachine';
-import {
-  type ArchiveCopy,
-  type Copy,
-  type MemberCopy,
-  areForked,
-  copiesAhead,
-  retainedIndex,
-  damagedPart,
-} from './copies.js';
+import { type ArchiveCopy, type Copy, type MemberCopy, damagedPart } from './copies.js';
 import { type ListedMember, type Situation, isMemberCopy, membersOf } from './situation.js';
 
 /** A member, and the place of its data. Unknown values are empty. */
@@ -73,7 +66,7 @@ interface Acceptance {
 /** The data of a missing or damaged voter may turn out to be newer when the command runs on its host. */
 function acceptanceOf(choice: Copy, situation: Situation, concernsAll: boolean): Acceptance {
   const { copies, missing, unusable, serving } = situation;
-  const lacksEntries = copies.some((other) => retainedIndex(choice, other) < other.lastIndex);
+  const lacksEntries = copies.some((other) => lostEntries(choice, other) !== 'none');
   const mayLose = concernsAll && (lacksEntries || missing.length + unusable.length > 0);
   const loses = mayLose || damagedPart(choice) === 'log' || copiesAhead(choice, copies).length > 0;
   return { accepted: loses ? ['lost-writes'] : [], replacesQuorum: serving !== undefined };

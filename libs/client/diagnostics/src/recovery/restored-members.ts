@@ -6,11 +6,11 @@
  * with the same names cannot form two, because their quorums would share a member.
  */
 import { escapeText } from '@conclave/base';
+import { votersOf } from '@conclave/recovery';
 import type { NamedMember } from './copies.js';
 
 type Members = readonly NamedMember[];
 
-const votersOf = (members: Members): Members => members.filter(({ isLearner }) => !isLearner);
 const urlsOf = (members: Members): string[] =>
   votersOf(members).flatMap(({ peerURLs }) => peerURLs);
 const covers = (a: Members, b: Members): boolean =>

@@ -1,15 +1,9 @@
 /** Derives the membership, the quorum and any fork from the copies of a cluster's data. */
 import { escapeText, hexId, quorumOf } from '@conclave/base';
+import { areForked, newestFirst, votersOf } from '@conclave/recovery';
 import { forkFinding, noQuorumFinding } from '../check-quorum.js';
 import type { Finding } from '../facts.js';
-import {
-  type Copy,
-  type MemberCopy,
-  type Survey,
-  areForked,
-  newestFirst,
-  damagedPart,
-} from './copies.js';
+import { type Copy, type MemberCopy, type Survey, damagedPart } from './copies.js';
 
 export type ListedMember = MemberCopy['members'][number];
 
@@ -44,7 +38,7 @@ export function situationOf(survey: Survey): Situation {
   const serving = held.find(({ hasLeader }) => hasLeader);
   const reference = serving ?? held.find((copy) => copy.members.length > 0);
   const members = reference === undefined ? [] : membersOf(reference, copies);
-  const voters = members.filter(({ isLearner }) => !isLearner);
+  const voters = votersOf(members);
   const without = (found: readonly MemberCopy[]): ListedMember[] =>
     voters.filter(({ id }) => !found.some(({ memberId }) => memberId === id));
   const stopped = without(held.filter(({ type }) => type === 'running')).filter(

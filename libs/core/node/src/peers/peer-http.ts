@@ -5,12 +5,13 @@ import {
   type RemoteCluster,
   decodeRecoveryStatus,
 } from '@conclave/member';
+import { areForked, copyOfSummary } from '@conclave/recovery';
 import type { PeerAddresses } from '@conclave/peer-links';
 import { type Machine, type MemberRecord, timelineSummaryOf } from '@conclave/statemachine';
 import { type Probe, type Revision, hexId } from '@conclave/base';
 import type { HashResult } from '@conclave/mvcc';
 import type { MemberHash, StateHash } from '@conclave/replica';
-import { EtcdError, type TimelineSummary, haveForked } from '@conclave/wire';
+import { EtcdError, type TimelineSummary } from '@conclave/wire';
 import { PLAIN_TEXT, sendBody } from '@conclave/client-endpoints';
 import {
   readBody,
@@ -290,7 +291,7 @@ async function fetchHash(url: string, request: PeerHashRequest): Promise<StateHa
   });
   if (status !== 200) throw new Error(body.trim() || `unexpected HTTP status ${status}`);
   const timeline = JSON.parse(String(headers[TIMELINE_HEADER] ?? null)) as TimelineSummary | null;
-  if (timeline !== null && haveForked(timeline, request.timeline)) {
+  if (timeline !== null && areForked(copyOfSummary(timeline), copyOfSummary(request.timeline))) {
     throw new Error('the members have forked');
   }
   const parsed = JSON.parse(body) as {

@@ -108,7 +108,6 @@ export {
   SUMMARY_EPOCHS_MAX,
   PROVISIONAL_ID_MIN,
   areOtherEpochs,
-  haveForked,
   withoutProvisionalIds,
 } from './raft/timeline.js';
 export {

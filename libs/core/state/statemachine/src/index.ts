@@ -20,13 +20,11 @@ export {
 export {
   type Epoch,
   type TimelineView,
-  type LogTimeline,
   epochEntryData,
   epochIdAt,
   epochIdFrom,
   epochOf,
   timelineSummaryOf,
-  lastCommonIndex,
 } from './timeline.js';
 export { type TableHashes, hashTables } from './persistence/state-hash.js';
 export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restored-state.js';

@@ -1,12 +1,6 @@
 import { EntryType } from '@conclave/wire';
 import { survivesRestore } from './backup/restored-state.js';
-import {
-  AppliedTimeline,
-  epochEntryData,
-  epochIdAt,
-  epochOf,
-  lastCommonIndex,
-} from './timeline.js';
+import { AppliedTimeline, epochEntryData, epochIdAt, epochOf } from './timeline.js';
 import { Member } from './testing/member.js';
 
 const EPOCHS_MAX = 10_000;
@@ -48,19 +42,4 @@ test('old epochs are forgotten, apart from the origin', () => {
   const { epochs, origin } = member.load().timeline;
   expect([origin, epochs.length]).toEqual([1, EPOCHS_MAX]);
   expect([1, 2, 4, 5].map((index) => epochIdAt(epochs, index))).toEqual([1, null, null, 5]);
-});
-
-const log = (lastIndex: number, ...starts: [index: number, id: number][]) => ({
-  lastIndex,
-  epochs: starts.map(([index, id]) => ({ index, term: 2, id })),
-});
-
-test.each([
-  ['an ancestor', log(7, [4, 1]), log(20, [4, 1], [10, 2]), 7],
-  ['a fork', log(15, [4, 1], [12, 3]), log(20, [4, 1], [10, 2]), 9],
-  ['a longer epoch', log(15, [4, 1]), log(20, [4, 1], [10, 2]), 9],
-  ['another origin', log(15, [4, 5]), log(20, [4, 1]), 0],
-  ['no epochs', log(15), log(20), 0],
-])('the last common index with %s', (_name, a, b, expected) => {
-  expect([lastCommonIndex(a, b), lastCommonIndex(b, a)]).toEqual([expected, expected]);
 });

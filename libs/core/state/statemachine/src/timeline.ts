@@ -73,25 +73,6 @@ export function timelineSummaryOf(machine: {
   return { origin: timeline.origin, appliedIndex, epochs };
 }
 
-export interface LogTimeline {
-  readonly epochs: readonly Epoch[];
-  readonly lastIndex: Index;
-}
-
-/**
- * Returns the last index up to which two logs are known to be identical. It is 0 if they have no
- * epoch in common. If it is below both last indexes, the logs differ after it.
- */
-export function lastCommonIndex(a: LogTimeline, b: LogTimeline): Index {
-  const ends = new Map(a.epochs.map(({ id }, i) => [id, endOf(a, i)]));
-  const shared = b.epochs.findLastIndex(({ id }) => id !== FORGOTTEN && ends.has(id));
-  return Math.min(ends.get(b.epochs[shared]?.id ?? 0) ?? 0, endOf(b, shared));
-}
-
-function endOf({ epochs, lastIndex }: LogTimeline, i: number): Index {
-  return (epochs[i + 1]?.index ?? lastIndex + 1) - 1;
-}
-
 /** The epochs of the applied entries. The first one is never dropped, because it is the origin. */
 export class AppliedTimeline implements TimelineView {
   #epochs: Epoch[] = [];

@@ -74,14 +74,6 @@ export interface TimelineSummary {
 
 export const SUMMARY_EPOCHS_MAX = 16;
 
-/** Reports whether the summaries prove that neither timeline is a prefix of the other. */
-export function haveForked(a: TimelineSummary, b: TimelineSummary): boolean {
-  if (a.origin !== 0 && b.origin !== 0 && a.origin !== b.origin) return true;
-  const common = Math.min(a.appliedIndex, b.appliedIndex);
-  const [ours, theirs] = [a, b].map(({ epochs }) => epochs.findLast((e) => e.index <= common));
-  return ours !== undefined && theirs !== undefined && ours.id !== theirs.id;
-}
-
 export function putSummary({ origin, appliedIndex, epochs }: TimelineSummary, w: ByteWriter): void {
   w.number(origin);
   w.number(appliedIndex);

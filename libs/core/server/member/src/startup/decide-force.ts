@@ -5,10 +5,18 @@
  * a quorum. Its outcome is recorded in the data directory before the member runs, so no member can
  * join in between. A start without the flag deletes the record.
  */
-import { isCopyOf, ownerRecord, quorumOf } from '@conclave/base';
+import { isCopyOf, ownerRecord } from '@conclave/base';
+import { type DataCopy, copiesAhead, copyAt, formsQuorum, isSameCluster } from '@conclave/recovery';
 import { sharesUrl } from '../join/join-rule.js';
 import type { Contents } from './contents.js';
-import { type StartFacts, isProblem, isUnknown, reportsOf } from './facts.js';
+import {
+  type PeerCopy,
+  type StartFacts,
+  isProblem,
+  isUnknown,
+  peerCopies,
+  reportsOf,
+} from './facts.js';
 import type { MemberIdentity } from './initial-log.js';
 import { type Decision, type Plan, type Warning, observe, refuse, warn } from './plan.js';
 import type { Risk } from './recovery-request.js';
@@ -23,8 +31,6 @@ export const COPY_ADVICE =
   "peer URLs, and without the original's --backup-url and discovery token";
 
 const SPENT = 'refusing --force-new-cluster, which has already taken effect';
-
-type Reports = ReturnType<typeof reportsOf>;
 
 /** Returns null if the flag has yet to act. A different `--unsafe-skip-entry` is a new request. */
 export function forceOutcome({ flags, forceRecord }: StartFacts): 'done' | 'refused' | null {
@@ -116,8 +122,8 @@ export function checkForce(
     const reason = 'checking that the other members are not running';
     return { type: 'wait', activity: 'waiting to force a new cluster', reason };
   }
-  const urlsOf = (reports: Reports): string =>
-    reports
+  const urlsOf = (peers: readonly PeerCopy[]): string =>
+    peers
       .map(({ url }) => url)
       .sort()
       .join(', ');
@@ -128,17 +134,18 @@ export function checkForce(
       : 'have the flag too, as if from a shared configuration';
     return `the members at ${urlsOf(forcing)} ${cause}`;
   }
-  if (hasQuorum(own.salvage ? null : self, running) && !accepted.includes('live-quorum')) {
+  const copy = copyAt(own.lastIndex, self);
+  if (hasQuorum(own.salvage ? null : copy, running) && !accepted.includes('live-quorum')) {
     return `the cluster can form a quorum with the members that run at ${urlsOf(running)}`;
   }
-  const newer = running.filter(({ commitIndex = 0 }) => commitIndex > own.lastIndex);
+  const newer = copiesAhead(copy, running);
   if (newer.length === 0 || accepted.includes('lost-writes')) return null;
   return `the members at ${urlsOf(newer)} have writes that this one lacks (run \`conclavectl doctor\`)`;
 }
 
-function runningPeers({ peers = [] }: StartFacts, self: MemberIdentity): Reports {
-  return reportsOf(peers).filter(
-    ({ clusterId, memberId }) => clusterId === self.clusterId && memberId !== self.memberId,
+function runningPeers({ peers = [] }: StartFacts, self: MemberIdentity): PeerCopy[] {
+  return peerCopies(peers).filter(
+    (peer) => isSameCluster(peer, self) !== 'no' && peer.memberId !== self.memberId,
   );
 }
 
@@ -146,25 +153,25 @@ function runningPeers({ peers = [] }: StartFacts, self: MemberIdentity): Reports
  * This member counts as running, because a start without the flag would complete the quorum. It
  * is null if its data is damaged.
  */
-function hasQuorum(self: MemberIdentity | null, running: Reports): boolean {
-  const urls = running.map(({ url }) => url);
-  return running.some(({ members, hasLeader }) => {
-    const voters = members.filter(({ isLearner }) => !isLearner);
-    const up = voters.filter(
-      ({ id, peerURLs }) => id === self?.memberId || sharesUrl(peerURLs, urls),
-    );
-    return hasLeader === true || up.length >= quorumOf(voters.length);
-  });
+function hasQuorum(self: DataCopy | null, running: readonly DataCopy[]): boolean {
+  const voting = self === null ? running : [self, ...running];
+  return running.some(
+    (peer) => peer.hasLeader === true || formsQuorum(peer, voting, { match: 'address' }) === 'yes',
+  );
 }
 
 /**
  * A flag that was left in the configuration looks exactly like a second loss of quorum, so only the
  * operator can decide. The return of the other members settles it too.
  */
-function decideSpent(facts: StartFacts, self: MemberIdentity, { members }: Contents): Decision {
+function decideSpent(
+  facts: StartFacts,
+  self: MemberIdentity,
+  { members, lastIndex }: Contents,
+): Decision {
   if (facts.peers === undefined) return observe('peers');
   const isAlone = members.every(({ id, isLearner }) => isLearner || id === self.memberId);
-  if (isAlone || hasQuorum(self, runningPeers(facts, self)))
+  if (isAlone || hasQuorum(copyAt(lastIndex, self), runningPeers(facts, self)))
     return { type: 'continue', reason: 'the cluster has a quorum' };
   const reason =
     'the flag has already taken effect on this data, and no quorum is reachable. If the other members ' +

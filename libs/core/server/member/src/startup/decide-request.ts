@@ -5,10 +5,10 @@
  * Invariant: a request that is stale, or was copied with the directory, has no effect on data. Without data,
  * it prevents the start, because the member could otherwise create an empty cluster.
  */
-import { quorumOf } from '@conclave/base';
+import { type DataCopy, isServing } from '@conclave/recovery';
 import { sharesUrl } from '../join/join-rule.js';
 import { checkForce } from './decide-force.js';
-import { type StartFacts, type StartFlags, isUnknown, reportsOf } from './facts.js';
+import { type StartFacts, type StartFlags, isUnknown, peerCopies } from './facts.js';
 import { type Decision, type Plan, observe, refuse, waitToJoin } from './plan.js';
 import { REQUEST_FILE, REQUEST_LIFETIME_MS, type RecoveryRequest } from './recovery-request.js';
 
@@ -39,7 +39,7 @@ export function decideRequest(facts: StartFacts): Decision | null {
   if (request.action === 'continue') return decideContinue(facts, request);
   if (request.action === 'rejoin' && !request.accepted.includes('no-quorum')) {
     if (facts.peers === undefined) return observe('peers');
-    const obstacle = checkOtherMembers(reportsOf(facts.peers));
+    const obstacle = checkOtherMembers(peerCopies(facts.peers));
     if (obstacle !== null) {
       return waitToJoin(
         `${obstacle}, so the data stays in place. To start on that data, run ` +
@@ -50,19 +50,11 @@ export function decideRequest(facts: StartFacts): Decision | null {
   return prepare(request, 'move', 'moving the data aside');
 }
 
-/** A leader that has lost its quorum steps down only after an election timeout, so the voters are counted. */
-function checkOtherMembers(reports: ReturnType<typeof reportsOf>): string | null {
-  const led = reports.filter(({ hasLeader }) => hasLeader);
+/** Only the members that have a leader count, because this one is about to give up its data. */
+function checkOtherMembers(running: readonly DataCopy[]): string | null {
+  const led = running.filter(({ hasLeader }) => hasLeader);
   if (led.length === 0) return 'no other member has a leader';
-  const hasQuorum = led.some(({ members }) => {
-    const voters = members.filter(({ isLearner }) => !isLearner);
-    const up = voters.filter(({ id, peerURLs }) =>
-      led.some(({ memberId, url }) =>
-        memberId === undefined ? peerURLs.includes(url) : memberId === id,
-      ),
-    );
-    return up.length >= quorumOf(voters.length);
-  });
+  const hasQuorum = led.some((one) => isServing(one, led));
   return hasQuorum ? null : 'the other members have no quorum without this one';
 }
 

@@ -3,6 +3,7 @@
  * requested but could not be established is `Unknown`, which never means "empty".
  */
 import type { Index } from '@conclave/base';
+import { type DataCopy, copyAt } from '@conclave/recovery';
 import type { GapMode } from '@conclave/statemachine';
 import type { JoinRecord, UnusableData } from '../join/join-record.js';
 import type { ContactReply } from '../join/messages.js';
@@ -193,3 +194,14 @@ export function isProblem(point: BackupFacts['point']): point is { readonly prob
 export function reportsOf(replies: readonly PeerReply[]): (PeerReport & { url: string })[] {
   return replies.flatMap(({ url, report }) => (isUnknown(report) ? [] : { ...report, url }));
 }
+
+/** The processes that responded, as copies. A report has no epochs, so no fork among them is known. */
+export function peerCopies(replies: readonly PeerReply[]): PeerCopy[] {
+  return reportsOf(replies).map((report) => ({
+    ...report,
+    ...copyAt(report.commitIndex, report),
+    url: report.url,
+  }));
+}
+
+export type PeerCopy = DataCopy & Pick<PeerReport, 'isForcing'> & { readonly url: string };
