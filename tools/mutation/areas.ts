@@ -58,6 +58,11 @@ export const AREAS: readonly Area[] = [
     name: 'startup',
     scoreMin: 98.3,
     sampling: 8,
-    targets: [{ sources: ['member/src/startup/decide'], tests: /member\/src\/startup\/decide/ }],
+    targets: [
+      {
+        sources: ['recovery/src/member/decide'],
+        tests: /(recovery\/src\/member|member\/src\/startup)\/decide/,
+      },
+    ],
   },
 ];

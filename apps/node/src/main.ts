@@ -1,7 +1,6 @@
 /** The entry point of `conclave-node`. */
 import { existsSync, writeSync } from 'node:fs';
 import type { Tracer } from '@conclave/base';
-import { describePlan } from '@conclave/member';
 import {
   type ProcessLifecycle,
   applyMemoryBudget,
@@ -10,6 +9,7 @@ import {
   statusProbe,
   versionText,
 } from '@conclave/process';
+import { describePlan } from '@conclave/recovery';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { loadZstd } from '@conclave/storage';
 import { NODE_CATALOGUE } from '@conclave/telemetry';

@@ -3,6 +3,7 @@ import type { Mutant } from './mutant.js';
 
 const JOIN = 'libs/optional/auto-join/admission/src';
 const STARTUP = 'libs/core/server/member/src/startup';
+const DECISION = 'libs/core/server/recovery/src/member/decide-auto-join.ts';
 
 function draw(kinds: string[], autoJoin = {}): object {
   return {
@@ -19,7 +20,7 @@ export const AUTO_JOIN: Mutant[] = [
     what: 'a majority of empty members bootstraps a cluster',
     limit: 20,
     draw: draw(['erase-majority'], { losesQuorum: true }),
-    file: `${STARTUP}/decide-auto-join.ts`,
+    file: DECISION,
     find: 'if (obstacles.length === 0) return members;',
     replace: `if (members.length > obstacles.length) {
           const all = initial.map((m) => ({ ...m, incarnation: 1n }));
@@ -31,7 +32,7 @@ export const AUTO_JOIN: Mutant[] = [
     what: 'an empty member that responds at the URL of another member counts twice',
     limit: 40,
     draw: draw(['erase-majority'], { losesQuorum: true, misdirectChance: 0.6 }),
-    file: `${STARTUP}/decide-auto-join.ts`,
+    file: DECISION,
     find: ' || other.memberId !== id',
     replace: '',
   },
@@ -58,7 +59,7 @@ export const AUTO_JOIN: Mutant[] = [
     what: 'a new process displaces a running member that has the same name',
     limit: 10,
     draw: draw(['impostor']),
-    file: `${STARTUP}/decide-auto-join.ts`,
+    file: DECISION,
     find: 'statusesOf(replies).some(seesPredecessor)',
     replace: 'false',
     also: [

@@ -1,7 +1,7 @@
 /** `conclavectl recover` with crashes, wrong clocks and leftovers, on real files. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { decodeRecoveryRequest } from '@conclave/member';
+import { decodeRecoveryRequest } from '@conclave/recovery';
 import { exhaustiveOnly, sampledEach } from '@conclave/testkit/exhaustive';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { healthy, httpGet, runApp, startApp, until } from '../testing/process.js';

@@ -1,6 +1,7 @@
 import type { AuthPorts } from '@conclave/api';
 import type { Tracer } from '@conclave/base';
-import type { KnownPeer, OpenedMember } from '@conclave/member';
+import type { OpenedMember } from '@conclave/member';
+import type { KnownPeer } from '@conclave/recovery';
 import type { MemberDirectory } from '@conclave/storage';
 import type { StartContext } from './start-context.js';
 import type { InitialMember } from './config/bootstrap-config.js';

@@ -4,17 +4,17 @@
  */
 import type { CallHandler, Probe } from '@conclave/base';
 import type { EndpointFactory, NodeView } from '@conclave/client-endpoints';
+import type { Member } from '@conclave/member';
 import type {
   BackupFacts,
   ConfiguredMembers,
   JoinHandler,
   JoinTransport,
   KnownPeer,
-  Member,
   MemberIdentity,
   Observations,
   StartFlags,
-} from '@conclave/member';
+} from '@conclave/recovery';
 import type { Http1Handler } from '@conclave/sockets';
 import type { V2State } from '@conclave/statemachine';
 import type { CopyDetector, MemberDirectory } from '@conclave/storage';

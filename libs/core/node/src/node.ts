@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type DiskFailure, type Tracer, hexId, requestTimeoutMs } from '@conclave/base';
 import type { ClientEndpoints } from '@conclave/client-endpoints';
-import type { UnusableData } from '@conclave/member';
 import { whenDrained } from '@conclave/peer-links';
 import { CONCLAVE_VERSION, SYSTEM_CLOCK, logListening, notifyStatus } from '@conclave/process';
+import type { UnusableData } from '@conclave/recovery';
 import type { Cancel, Replica } from '@conclave/replica';
 import type { Telemetry } from '@conclave/telemetry';
 import {

@@ -1,4 +1,4 @@
-import type { ConfiguredMembers } from '@conclave/member';
+import type { ConfiguredMembers } from '@conclave/recovery';
 import { type PublisherStatus, combinedStatus } from '../client/membership-publisher.js';
 import { combineSources } from './combine-sources.js';
 

@@ -4,7 +4,7 @@
  */
 import { lookup } from 'node:dns/promises';
 import type { Probe } from '@conclave/base';
-import { type ConfiguredMember, type ConfiguredMembers, WaitLog } from '@conclave/member';
+import { WaitLog } from '@conclave/member';
 import {
   type DynamicBootstrap,
   type InitialMember,
@@ -13,6 +13,7 @@ import {
   parseInitialCluster,
 } from '@conclave/node';
 import { SYSTEM_CLOCK } from '@conclave/process';
+import type { ConfiguredMember, ConfiguredMembers } from '@conclave/recovery';
 import { resolveSrv } from '@conclave/sockets';
 import { memberId } from '@conclave/storage';
 import {

@@ -6,7 +6,7 @@
  * registered IDs are exactly those.
  */
 import { hexId } from '@conclave/base';
-import type { ConfiguredMember, ConfiguredMembers } from '@conclave/member';
+import type { ConfiguredMember, ConfiguredMembers } from '@conclave/recovery';
 import { clusterId, memberId } from '@conclave/storage';
 import { type Registration, type TokenState, findConflicts } from '../client/join.js';
 import { type NamedUrls, parseRegistration } from '../names.js';

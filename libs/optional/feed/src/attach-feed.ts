@@ -8,8 +8,8 @@ import {
   prefixEnd,
   toByteString,
 } from '@conclave/base';
-import { readJoinRecord } from '@conclave/member';
 import type { AssembledNode, NodeAttachment } from '@conclave/node';
+import { readJoinRecord } from '@conclave/recovery';
 import { epochIdAt } from '@conclave/statemachine';
 import { type KeyValue, RangeRequest, RangeResponse } from '@conclave/wire';
 import { StopGauge, reasonInClaim } from './feed-status.js';

@@ -3,7 +3,8 @@
  * survives `crash()`.
  */
 import type { CurrentState, DataDirectory, DiskDone, Random, Scheduler } from '@conclave/base';
-import type { MemberIdentity, MemberDirectory } from '@conclave/member';
+import type { MemberDirectory } from '@conclave/member';
+import type { MemberIdentity } from '@conclave/recovery';
 import { MemoryBlobStore } from './memory-blob-store.js';
 import { MemoryDataDirectory } from './memory-data-directory.js';
 import { type CrashFate, MemoryLogDisk } from './memory-log-disk.js';

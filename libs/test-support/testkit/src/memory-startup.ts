@@ -1,16 +1,14 @@
 /** Runs the production start-up on an in-memory data directory. */
 import { type Scheduler, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { dumpLog } from '@conclave/log';
+import type { Done, StartupDisk, StartupPorts } from '@conclave/member';
 import {
   type BootstrapFlags,
   type Contents,
-  type Done,
   FORCE_RECORD,
   type StartFlags,
-  type StartupDisk,
-  type StartupPorts,
   readContents,
-} from '@conclave/member';
+} from '@conclave/recovery';
 import { FEATURE_SUPPORTED, readStateSummary } from '@conclave/statemachine';
 import { MemoryEngine } from './memory-engine.js';
 import type { MemoryHome } from './memory-home.js';

@@ -10,8 +10,8 @@ import {
   parseStatusErrors,
   selectCluster,
 } from '@conclave/diagnostics';
-import { RECOVERY_PATH, type RecoveryStatus, decodeRecoveryStatus } from '@conclave/member';
 import type { ArchiveSource } from '@conclave/backup/restore';
+import { RECOVERY_PATH, type RecoveryStatus, decodeRecoveryStatus } from '@conclave/recovery';
 import type { BoundedConnection } from './deadline.js';
 import { httpGet } from './inspect-member.js';
 import { NO_COPIES, mergeCopies } from './stored-copies.js';

@@ -4,7 +4,7 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { sharesUrl } from '@conclave/member';
+import { sharesUrl } from '@conclave/recovery';
 import { lockHolder } from '@conclave/storage';
 import { readDirectories } from '../doctor/stored-copies.js';
 import type { MemberConfig } from './member-config.js';

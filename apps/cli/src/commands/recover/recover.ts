@@ -13,15 +13,15 @@ import {
   describeCopies,
   memberListConflict,
 } from '@conclave/diagnostics';
+import type { StagedPoint } from '@conclave/migration';
+import { minimizeMemory } from '@conclave/process';
 import {
   RISKS,
   type RecoveryAction,
   type RestorePoint,
   type Risk,
   encodeRecoveryRequest,
-} from '@conclave/member';
-import type { StagedPoint } from '@conclave/migration';
-import { minimizeMemory } from '@conclave/process';
+} from '@conclave/recovery';
 import {
   Feature,
   GAP_MODES,

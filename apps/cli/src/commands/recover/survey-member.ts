@@ -5,8 +5,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { NO_PROBE } from '@conclave/base';
 import { type RecoveryContext, type Survey, quorumState } from '@conclave/diagnostics';
 import { findMembers } from '@conclave/discovery/node';
-import { type SeenData, createdWith, readJoinRecord, sharesUrl } from '@conclave/member';
 import type { InitialMember } from '@conclave/node';
+import { type SeenData, createdWith, readJoinRecord, sharesUrl } from '@conclave/recovery';
 import { Tls } from '@conclave/sockets';
 import {
   checkDataDirectory,

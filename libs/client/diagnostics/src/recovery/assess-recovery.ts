@@ -5,8 +5,9 @@
  * to have committed, starts a second cluster beside a quorum, or gives up data that a quorum needs.
  */
 import { hexId } from '@conclave/base';
-import type { RecoveryAction, Risk } from '@conclave/member';
 import {
+  type RecoveryAction,
+  type Risk,
   areForked,
   copiesAhead,
   formsQuorum,

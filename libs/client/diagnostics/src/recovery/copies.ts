@@ -1,7 +1,6 @@
 /** The copies of a cluster's data that `conclavectl recover` and `conclavectl doctor` have found. */
 import { hexId, type Damage } from '@conclave/base';
-import type { DataSummary } from '@conclave/member';
-import { isSameCluster } from '@conclave/recovery';
+import { type DataSummary, isSameCluster } from '@conclave/recovery';
 
 export interface MemberCopy extends DataSummary {
   readonly type: 'running' | 'directory';

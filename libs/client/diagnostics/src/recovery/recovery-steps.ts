@@ -6,8 +6,7 @@
  * - A member gives up its data only after another member has a quorum.
  */
 import type { Index } from '@conclave/base';
-import type { Risk } from '@conclave/member';
-import { areForked, copiesAhead, lostEntries, retainedIndex } from '@conclave/recovery';
+import { type Risk, areForked, copiesAhead, lostEntries, retainedIndex } from '@conclave/recovery';
 import { Feature } from '@conclave/statemachine';
 import { type ArchiveCopy, type Copy, type MemberCopy, damagedPart } from './copies.js';
 import { type ListedMember, type Situation, isMemberCopy, membersOf } from './situation.js';

@@ -1,4 +1,5 @@
-import { type PeerReport, SETTINGS_DEFAULT } from '@conclave/member';
+import { SETTINGS_DEFAULT } from '@conclave/member';
+import type { PeerReport } from '@conclave/recovery';
 import type { Replica } from '@conclave/replica';
 import { LostAddressCheck } from './lost-address-check.js';
 

@@ -11,7 +11,8 @@
  */
 import { isIP } from 'node:net';
 import { hexId } from '@conclave/base';
-import { type LostAddress, SETTINGS_DEFAULT, sharesUrl } from '@conclave/member';
+import { SETTINGS_DEFAULT } from '@conclave/member';
+import { type LostAddress, sharesUrl } from '@conclave/recovery';
 import { parseDialUrl } from '@conclave/sockets';
 import type { PeerUrlCheckPorts } from './peer-url-check.js';
 

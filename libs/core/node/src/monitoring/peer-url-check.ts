@@ -1,5 +1,6 @@
 import { hexId } from '@conclave/base';
-import { type PeerReport, SETTINGS_DEFAULT, sharesUrl } from '@conclave/member';
+import { SETTINGS_DEFAULT } from '@conclave/member';
+import { type PeerReport, sharesUrl } from '@conclave/recovery';
 import type { Replica } from '@conclave/replica';
 import type { Telemetry } from '@conclave/telemetry';
 import type { NodeConfig } from '../config/node-config.js';

@@ -2,15 +2,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { sendBody } from '@conclave/client-endpoints';
+import { type Member, acknowledgedIn } from '@conclave/member';
 import {
   FORCE_RECORD,
   type LostAddress,
-  type Member,
   RECOVERY_PATH,
   type RecoveryStatus,
-  acknowledgedIn,
-  encodeJoinMessage,
-} from '@conclave/member';
+  encodeJson,
+} from '@conclave/recovery';
 import type { Http1Handler } from '@conclave/sockets';
 import { AlarmType } from '@conclave/wire';
 import type { NodeConfig } from '../config/node-config.js';
@@ -22,7 +21,7 @@ export function recoveryPage(
   return (request, response) => {
     if (request.method !== 'GET' || request.url !== RECOVERY_PATH) return false;
     request.resume();
-    sendBody(response, 200, 'application/json', encodeJoinMessage(status()));
+    sendBody(response, 200, 'application/json', encodeJson(status()));
     return true;
   };
 }

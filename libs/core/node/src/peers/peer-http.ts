@@ -3,9 +3,10 @@ import {
   type PeerReport,
   RECOVERY_PATH,
   type RemoteCluster,
+  areForked,
+  copyOfSummary,
   decodeRecoveryStatus,
-} from '@conclave/member';
-import { areForked, copyOfSummary } from '@conclave/recovery';
+} from '@conclave/recovery';
 import type { PeerAddresses } from '@conclave/peer-links';
 import { type Machine, type MemberRecord, timelineSummaryOf } from '@conclave/statemachine';
 import { type Probe, type Revision, hexId } from '@conclave/base';

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { assertDefined, encodeUtf8, isDamage } from '@conclave/base';
-import { type Contents, type Risk, encodeRecoveryRequest } from '@conclave/member';
+import { type Contents, type Risk, encodeRecoveryRequest } from '@conclave/recovery';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { FileLogDisk, RequestFiles, RocksEngine, readMemberFilesSync } from '@conclave/storage';
 import { readDirectory, verifyRows } from '@conclave/storage/inspect';

@@ -2,15 +2,9 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { encodeUtf8, ConclaveError, REPLACE_MEMBER_ADVICE } from '@conclave/base';
-import {
-  type DataFacts,
-  type Done,
-  FORCE_RECORD,
-  type OpenedMember,
-  type StartupDisk,
-  openMember,
-} from '@conclave/member';
+import { type Done, type OpenedMember, type StartupDisk, openMember } from '@conclave/member';
 import { KV_OPTIONS } from '@conclave/mvcc';
+import { type DataFacts, FORCE_RECORD } from '@conclave/recovery';
 import { readDirectory, findDamagedFiles, salvageDirectory } from '@conclave/storage/inspect';
 import { loadLimit, SYSTEM_SCHEDULER } from '@conclave/process';
 import {

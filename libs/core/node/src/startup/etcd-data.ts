@@ -4,7 +4,7 @@
  */
 import * as path from 'node:path';
 import { shellWord } from '@conclave/base';
-import type { DataFacts } from '@conclave/member';
+import type { DataFacts } from '@conclave/recovery';
 import { holdsEtcd } from '@conclave/storage';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
 import type { NodeConfig } from '../config/node-config.js';

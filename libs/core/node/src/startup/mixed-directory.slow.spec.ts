@@ -3,7 +3,7 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { ConclaveError, type Engine } from '@conclave/base';
 import { createLogSync, openLog } from '@conclave/log';
-import { type Plan, decideStart } from '@conclave/member';
+import { type Plan, decideStart } from '@conclave/recovery';
 import { MemberDirectory, MixedDirectory, readMemberLayout } from '@conclave/storage';
 import { START_FLAGS } from '@conclave/testkit';
 import { EntryType } from '@conclave/wire';

@@ -4,7 +4,7 @@
  */
 import { ConclaveError } from '@conclave/base';
 import { type LogContinuation, MixedLog } from '@conclave/log';
-import { type MixedData, readContents } from '@conclave/member';
+import { type MixedData, readContents } from '@conclave/recovery';
 import { messageOfDamage, readState } from '@conclave/storage/inspect';
 import type { StateSummary } from '@conclave/statemachine';
 import {

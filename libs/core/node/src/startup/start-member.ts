@@ -1,15 +1,9 @@
 /** Connects the start-up loop of `@conclave/member` to the flags, the data directory and the network. */
 import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
-import {
-  type Plan,
-  type StartFlags,
-  type StartedMember,
-  Startup,
-  type StartupPorts,
-  type UnusableData,
-} from '@conclave/member';
+import { type StartedMember, Startup, type StartupPorts } from '@conclave/member';
 import { SYSTEM_CLOCK, statusProbe } from '@conclave/process';
+import type { Plan, StartFlags, UnusableData } from '@conclave/recovery';
 import { clusterId, holdsMember, memberId } from '@conclave/storage';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
 import type { NodeConfig } from '../config/node-config.js';

@@ -21,6 +21,7 @@ import {
   type FatalCause,
 } from '@conclave/base';
 import { legacyRows } from '@conclave/mvcc';
+import type { KnownPeer } from '@conclave/recovery';
 import {
   type ApplyObserver,
   AutoCompaction,
@@ -43,7 +44,6 @@ import { openForkStore } from './peers/fork-store.js';
 import { openProvisionalStore } from './peers/provisional-store.js';
 import { openWatermarkStore } from './peers/watermark-store.js';
 import { Incarnations } from './peers/peer-table.js';
-import type { KnownPeer } from './peers/known-peers.js';
 import type { MemberOptions } from './member-options.js';
 import type { OpenedMember } from './startup/open-member.js';
 import { PeerProber } from './peers/peer-prober.js';

@@ -1,14 +1,109 @@
 /** Decides which copy of the data is the cluster. See README.md. */
-export { type DataCopy, copyAt, copyOfSummary } from './model/data-copy.js';
+export { copyOfSummary } from './model/data-copy.js';
 export {
   areForked,
   copiesAhead,
   haveDifferentBackups,
   isSameCluster,
-  lineageOf,
   lostEntries,
   newestCopy,
   newestFirst,
   retainedIndex,
 } from './model/lineage.js';
 export { formsQuorum, isServing, votersOf } from './model/quorum.js';
+export type {
+  BootstrapFlags,
+  KnownPeer,
+  MemberIdentity,
+  RemoteCluster,
+} from './formats/identities.js';
+export {
+  type AddRequest,
+  CHANGE_TIMEOUT_MS,
+  type ContactReply,
+  type JoinHandler,
+  type JoinReply,
+  type JoinRequest,
+  type JoinResponse,
+  type JoinTransport,
+  type MemberStatus,
+  type PromoteRequest,
+  STATUS_TIMEOUT_MS,
+  checkToken,
+  decodeJoinRequest,
+  decodeJoinResponse,
+  describeReply,
+  wait,
+} from './formats/join-messages.js';
+export {
+  type JoinRecord,
+  type JoinStore,
+  type UnusableData,
+  damageOf,
+  markUnusable,
+  newJoinRecord,
+  readJoinRecord,
+  writeJoinRecord,
+} from './formats/join-record.js';
+export { encodeJson } from './formats/json-schema.js';
+export {
+  REQUEST_FILE,
+  RISKS,
+  type RecoveryAction,
+  type RecoveryRequest,
+  type RestorePoint,
+  type Risk,
+  type SeenData,
+  decodeRecoveryRequest,
+  encodeRecoveryRequest,
+} from './formats/recovery-request.js';
+export {
+  type DataSummary,
+  type LostAddress,
+  RECOVERY_PATH,
+  type RecoveryStatus,
+  decodeRecoveryStatus,
+} from './formats/recovery-status.js';
+export { type Contents, readContents } from './member/contents.js';
+export {
+  consent,
+  findLeader,
+  flagsDigest,
+  statusesOf,
+  storedDecision,
+} from './member/decide-auto-join.js';
+export { runningCluster } from './member/decide-first-start.js';
+export { FORCE_RECORD, FORCE_WAIT_MS, forceOutcome } from './member/decide-force.js';
+export { withRequest } from './member/decide-request.js';
+export { createdWith, joinedClusterCreatedWith, restoreFlags } from './member/decide-restore.js';
+export { decideStart, problemOf } from './member/decide.js';
+export {
+  type BackupFacts,
+  type ConfiguredMember,
+  type ConfiguredMembers,
+  type DataFacts,
+  type MixedData,
+  NO_RESPONSE,
+  type Observations,
+  type PeerReply,
+  type PeerReport,
+  type StartFacts,
+  type StartFlags,
+  type Unknown,
+  isUnknown,
+  reportsOf,
+} from './member/facts.js';
+export {
+  findPredecessor,
+  isPermanentLearner,
+  sharesUrl,
+  stillRunning,
+} from './member/join-rule.js';
+export {
+  type Admission,
+  type NewMember,
+  type Plan,
+  describePlan,
+  refuse,
+  waitToJoin,
+} from './member/plan.js';

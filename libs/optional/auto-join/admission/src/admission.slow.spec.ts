@@ -1,11 +1,10 @@
+import { type ContactReply, findLeader } from '@conclave/recovery';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { type MembershipChange, addition, proposeChange, removal } from '@conclave/api';
 import { assertDefined } from '@conclave/base';
 import { memberProposal } from '@conclave/replica';
 import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 import { JoinCluster } from '../../../../core/server/member/src/testing/join-cluster.js';
-import type { ContactReply } from '../../../../core/server/member/src/join/messages.js';
-import { findLeader } from '../../../../core/server/member/src/startup/decide-auto-join.js';
 
 const CORRUPT = { unusable: { cause: 'corrupt', message: '' } } as const;
 const REMOVED = { unusable: { cause: 'removed', message: '' } } as const;

@@ -20,9 +20,6 @@ import {
   removal,
 } from '@conclave/api';
 import { type Probe, hexId, parsePeerUrls } from '@conclave/base';
-import { memberProposal } from '@conclave/replica';
-import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
-import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 import {
   type AddRequest,
   CHANGE_TIMEOUT_MS,
@@ -33,7 +30,10 @@ import {
   sharesUrl,
   stillRunning,
   wait,
-} from '@conclave/member';
+} from '@conclave/recovery';
+import { memberProposal } from '@conclave/replica';
+import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
+import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 
 /** A member is dead once it has been disconnected for this many election timeouts. */
 const DEAD_ELECTIONS = 5;

@@ -4,6 +4,7 @@
  * if a CORRUPT alarm names it.
  */
 import { hexId, quorumOf } from '@conclave/base';
+import { type Member, WaitLog } from '@conclave/member';
 import {
   CHANGE_TIMEOUT_MS,
   type JoinRecord,
@@ -11,16 +12,14 @@ import {
   type JoinResponse,
   type JoinStore,
   type JoinTransport,
-  type Member,
   type MemberStatus,
   STATUS_TIMEOUT_MS,
-  WaitLog,
   checkToken,
   describeReply,
   isPermanentLearner,
   readJoinRecord,
   writeJoinRecord,
-} from '@conclave/member';
+} from '@conclave/recovery';
 import type { Replica } from '@conclave/replica';
 import { AlarmType } from '@conclave/wire';
 import { Admission, type AdmissionPorts } from './admission.js';

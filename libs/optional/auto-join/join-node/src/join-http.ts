@@ -1,6 +1,7 @@
 /** Carries the messages of automatic joining as JSON in `POST /join` on the peer port. */
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
+import type { PeerAddresses } from '@conclave/peer-links';
 import {
   type JoinHandler,
   type JoinReply,
@@ -9,9 +10,8 @@ import {
   type JoinTransport,
   decodeJoinRequest,
   decodeJoinResponse,
-  encodeJoinMessage,
-} from '@conclave/member';
-import type { PeerAddresses } from '@conclave/peer-links';
+  encodeJson,
+} from '@conclave/recovery';
 import {
   type Http1Handler,
   type Tls,
@@ -47,7 +47,7 @@ export function joinHttp(
   return (request, response) => {
     if (request.url !== PATH) return next(request, response);
     const send = (status: number, message: JoinResponse): void =>
-      sendBody(response, status, JSON_TYPE, encodeJoinMessage(message));
+      sendBody(response, status, JSON_TYPE, encodeJson(message));
     readBody(request, REQUEST_BYTES_MAX, (body) => {
       // A web page cannot send this content type to another origin.
       const isJson = request.method === 'POST' && request.headers['content-type'] === JSON_TYPE;
@@ -100,7 +100,7 @@ async function sendToAny(
   timeoutMs: number,
   ports: { readonly tls: Tls | null; readonly addresses: PeerAddresses },
 ): Promise<JoinReply> {
-  const message = { headers: { 'Content-Type': JSON_TYPE }, body: encodeJoinMessage(request) };
+  const message = { headers: { 'Content-Type': JSON_TYPE }, body: encodeJson(request) };
   const errors: string[] = [];
   for (const url of urls) {
     try {

@@ -6,7 +6,6 @@
  * exits, and the next start continues from that record.
  */
 import type { Tracer } from '@conclave/base';
-import { type UnusableData, damageOf, markUnusable } from '@conclave/member';
 import {
   ConclaveNode,
   FailedCheck,
@@ -16,6 +15,7 @@ import {
   serveWaitingProbes,
 } from '@conclave/node';
 import { statusProbe } from '@conclave/process';
+import { type UnusableData, damageOf, markUnusable } from '@conclave/recovery';
 import { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
 

@@ -1,14 +1,14 @@
 /** Describes a member's data directory. It takes no lock and modifies none of the member's files. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { readAcknowledged } from '@conclave/member';
 import {
   type DataSummary,
   FORCE_RECORD,
-  REQUEST_FILE,
-  readAcknowledged,
-  readJoinRecord,
   type MemberIdentity,
-} from '@conclave/member';
+  REQUEST_FILE,
+  readJoinRecord,
+} from '@conclave/recovery';
 import { readMemberFilesSync } from '@conclave/storage';
 import { readDirectory, findDamagedFiles, verifyRows } from '@conclave/storage/inspect';
 import type { Damage, Verdict } from '@conclave/base';

@@ -16,14 +16,9 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { type Engine, NO_PROBE, type Revision, hexId } from '@conclave/base';
-import {
-  type BootstrapFlags,
-  type KnownPeer,
-  bootstrapMember,
-  resolveInitialMembers,
-  restoredLog,
-} from '@conclave/member';
+import { bootstrapMember, resolveInitialMembers, restoredLog } from '@conclave/member';
 import { bumpedRevisionRow } from '@conclave/mvcc';
+import type { BootstrapFlags, KnownPeer } from '@conclave/recovery';
 import { Feature, type GapMode, StateMachine, restoredRows } from '@conclave/statemachine';
 import {
   MemberDirectory,

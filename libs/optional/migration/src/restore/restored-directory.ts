@@ -13,7 +13,7 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import type { KnownPeer } from '@conclave/member';
+import type { KnownPeer } from '@conclave/recovery';
 import {
   MemberDirectory,
   NODE_FS,

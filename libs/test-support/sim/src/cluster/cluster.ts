@@ -3,7 +3,7 @@
  * time, and records the first failure.
  */
 import { CallerMetadata, Random } from '@conclave/base';
-import type { KnownPeer } from '@conclave/member';
+import type { KnownPeer } from '@conclave/recovery';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { PutRequest } from '@conclave/wire';
 import { ExitCode, Violation } from '../failure.js';

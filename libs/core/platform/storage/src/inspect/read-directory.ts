@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { ConclaveError, type Index, isDamage } from '@conclave/base';
 import { FIRST_SEGMENT, dumpLog, LogRemains, readLogIdentity, salvageLog } from '@conclave/log';
-import { type Contents, readContents } from '@conclave/member';
+import { type Contents, readContents } from '@conclave/recovery';
 import { PROGRESS_KEY } from '@conclave/snapshot';
 import { type StateSummary, readStateSummary } from '@conclave/statemachine';
 import { FrozenLogDisk } from './frozen-log-disk.js';

@@ -1,7 +1,7 @@
 /** The files that `conclavectl recover` leaves beside `member`: a request, and the backup that it restores. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { REQUEST_FILE } from '@conclave/member';
+import { REQUEST_FILE } from '@conclave/recovery';
 import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
 import { writeFileDurablySync } from '../files/durable-file.js';
 

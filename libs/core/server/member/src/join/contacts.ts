@@ -3,10 +3,13 @@
  * names (ADR 20). Reaching a cluster proves nothing, because addresses are reused. Neither does the
  * cluster token, which many clusters leave at its default.
  */
-import type { KnownPeer } from '../peers/known-peers.js';
-import type { ConfiguredMembers } from '../startup/facts.js';
-import { sharesUrl } from './join-rule.js';
-import type { ContactReply, MemberStatus } from './messages.js';
+import {
+  type ConfiguredMembers,
+  type ContactReply,
+  type KnownPeer,
+  type MemberStatus,
+  sharesUrl,
+} from '@conclave/recovery';
 
 type Urls = readonly string[];
 

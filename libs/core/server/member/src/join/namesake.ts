@@ -2,9 +2,7 @@
  * Tracks a member that has this process's name at other peer URLs (ADR 20). If both run at the same
  * time, the name was probably copied, and a later absence of that member is probably a restart.
  */
-import type { KnownPeer } from '../peers/known-peers.js';
-import { sharesUrl } from './join-rule.js';
-import type { MemberStatus } from './messages.js';
+import { type KnownPeer, type MemberStatus, sharesUrl } from '@conclave/recovery';
 
 /** Longer than peers remain connected to a host that has lost power. */
 const CONNECTED_MS_MIN = 15_000;

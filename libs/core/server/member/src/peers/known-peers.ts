@@ -7,13 +7,7 @@
  * Invariants: the log takes precedence over reports. An ID that the log has removed never becomes
  * known again. This member is not its own peer.
  */
-
-/** A member as reported by flags or by another member, possibly before it is in the log. */
-export interface KnownPeer {
-  readonly id: bigint;
-  readonly name: string;
-  readonly peerURLs: readonly string[];
-}
+import type { KnownPeer } from '@conclave/recovery';
 
 /** Bounds the reported members. Far more than a cluster has. At the limit, the oldest is dropped. */
 const REPORTED_MAX = 100;

@@ -1,11 +1,11 @@
 // Tests peer admission and the lookup of unknown members.
 import { NO_PROBE } from '@conclave/base';
+import type { KnownPeer, RemoteCluster } from '@conclave/recovery';
 import type { Replica } from '@conclave/replica';
 import { MemoryBlobStore, TaskQueue } from '@conclave/testkit';
 import type { Hello } from '@conclave/wire';
 import { Incarnations } from './peer-table.js';
-import type { KnownPeer } from './known-peers.js';
-import { Peers, type RemoteCluster } from './peers.js';
+import { Peers } from './peers.js';
 
 const CLUSTER = 7n;
 const fail = (text: string): never => {

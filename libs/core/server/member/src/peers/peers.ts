@@ -11,6 +11,7 @@ import {
   hexId,
   totalDelayMs,
 } from '@conclave/base';
+import type { KnownPeer, RemoteCluster } from '@conclave/recovery';
 import { type PeerTransport, REPLACE_ADVICE, type Replica } from '@conclave/replica';
 import type {
   IncomingEvents,
@@ -36,7 +37,7 @@ import {
   validateHello,
 } from './handshake.js';
 import type { Incarnations } from './peer-table.js';
-import { type KnownPeer, KnownPeers } from './known-peers.js';
+import { KnownPeers } from './known-peers.js';
 import { RejectedPeers } from './rejected-peers.js';
 
 /** The minimum interval between requests for a peer's member list. */
@@ -83,17 +84,6 @@ export interface PeerNetworkEvents {
   /** This member has opened a connection on behalf of a peer that cannot reach it. */
   dialedInReverse(): void;
   acceptSnapshot(from: bigint, stream: IncomingStream): IncomingEvents;
-}
-
-/** The member list as another member reports it. */
-export interface RemoteCluster {
-  readonly clusterId: bigint;
-  readonly members: readonly (KnownPeer & {
-    readonly isLearner?: boolean;
-    readonly hasStarted?: boolean;
-  })[];
-  /** Earlier releases do not report this. */
-  readonly hasLeader?: boolean;
 }
 
 /** The ports for reaching peers, which the host of a member provides. */

@@ -1,6 +1,6 @@
 import { proposeChange, removal } from '@conclave/api';
 import { assertDefined } from '@conclave/base';
-import { newJoinRecord, writeJoinRecord } from '../join/join-record.js';
+import { newJoinRecord, writeJoinRecord } from '@conclave/recovery';
 import { JoinCluster } from '../testing/join-cluster.js';
 
 const UNUSED = { isBackupUsed: false, point: null };

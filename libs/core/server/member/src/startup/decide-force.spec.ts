@@ -1,5 +1,13 @@
 // Runs `Startup` on one data directory, with replies of peers that the test chooses.
 import { NO_PROBE, Random } from '@conclave/base';
+import {
+  FORCE_RECORD,
+  type Observations,
+  type PeerReport,
+  type StartFlags,
+  newJoinRecord,
+  writeJoinRecord,
+} from '@conclave/recovery';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import {
   ISOLATED_STARTUP,
@@ -9,9 +17,6 @@ import {
   VirtualClock,
   memoryStartupDisk,
 } from '@conclave/testkit';
-import { newJoinRecord, writeJoinRecord } from '../join/join-record.js';
-import { FORCE_RECORD } from './decide-force.js';
-import type { Observations, PeerReport, StartFlags } from './facts.js';
 import { openMember } from './open-member.js';
 import { Startup } from './startup.js';
 

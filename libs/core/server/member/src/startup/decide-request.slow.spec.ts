@@ -1,14 +1,14 @@
 import { assertDefined, decodeUtf8, encodeUtf8 } from '@conclave/base';
+import {
+  type PeerReport,
+  type RecoveryRequest,
+  decodeRecoveryRequest,
+  encodeRecoveryRequest,
+} from '@conclave/recovery';
 import { entryId } from '@conclave/statemachine';
 import { PutRequest, RequestField } from '@conclave/wire';
 import { proposal } from '../../../replica/src/member-proposal.js';
 import { type HostOptions, JoinCluster } from '../testing/join-cluster.js';
-import type { PeerReport } from './facts.js';
-import {
-  type RecoveryRequest,
-  decodeRecoveryRequest,
-  encodeRecoveryRequest,
-} from './recovery-request.js';
 
 const HOUR_MS = 3_600_000;
 const POINT = { label: 'the backup of revision 5', value: 'five' };

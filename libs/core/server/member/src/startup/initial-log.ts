@@ -2,17 +2,9 @@
  * The initial log of a member that bootstraps a new cluster, joins an existing one, or is restored
  * from a backup.
  */
+import type { BootstrapFlags, KnownPeer } from '@conclave/recovery';
 import { bootstrapLog } from '@conclave/replica';
 import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
-import type { KnownPeer } from '../peers/known-peers.js';
-
-/** The owner of a data directory. */
-export interface MemberIdentity {
-  readonly clusterId: bigint;
-  readonly memberId: bigint;
-  /** A random 64-bit ID of this directory. */
-  readonly incarnation: bigint;
-}
 
 export interface InitialLog {
   /** The position and configuration before the first entry. */
@@ -45,17 +37,6 @@ export function restoredLog(members: readonly bigint[]): InitialLog {
 function confStateOf(members: readonly bigint[]): SnapshotMeta['confState'] {
   const voters = [...members].sort((a, b) => (a < b ? -1 : 1));
   return { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
-}
-
-/** The bootstrap flags. Operators usually keep passing them after the first start. */
-export interface BootstrapFlags {
-  readonly name: string;
-  readonly advertisePeerURLs: readonly string[];
-  /** Includes this member. */
-  readonly initialCluster: readonly {
-    readonly name: string;
-    readonly peerURLs: readonly string[];
-  }[];
 }
 
 /** Derives an initial member's ID from its peer URLs. */

@@ -1,32 +1,36 @@
 /** Establishes the facts that `decideStart` requests. It changes nothing, apart from opening the data. */
 import { type DiskFailure, withCodeOf } from '@conclave/base';
-import { type StateSummary, readStateSummary } from '@conclave/statemachine';
-import { Contacts } from '../join/contacts.js';
-import { type JoinRecord, readJoinRecord } from '../join/join-record.js';
-import { type ContactReply, STATUS_TIMEOUT_MS } from '../join/messages.js';
-import { Namesake } from '../join/namesake.js';
-import { type Contents, readContents } from './contents.js';
-import { statusesOf } from './decide-auto-join.js';
-import { runningCluster } from './decide-first-start.js';
-import { FORCE_WAIT_MS } from './decide-force.js';
-import { withRequest } from './decide-request.js';
 import {
   type BackupFacts,
   type ConfiguredMembers,
+  type ContactReply,
+  type Contents,
   type DataFacts,
+  FORCE_WAIT_MS,
+  type JoinRecord,
   NO_RESPONSE,
   type Observations,
   type PeerReply,
+  type RecoveryRequest,
+  STATUS_TIMEOUT_MS,
   type StartFacts,
   type StartFlags,
   type Unknown,
+  decodeRecoveryRequest,
   isUnknown,
+  readContents,
+  readJoinRecord,
   reportsOf,
-} from './facts.js';
+  runningCluster,
+  statusesOf,
+  withRequest,
+} from '@conclave/recovery';
+import { type StateSummary, readStateSummary } from '@conclave/statemachine';
+import { Contacts } from '../join/contacts.js';
+import { Namesake } from '../join/namesake.js';
 import { resolveInitialMembers } from './initial-log.js';
 import type { OpenedMember } from './open-member.js';
 import { type Done, type StartupPorts, dataProblemOf } from './ports.js';
-import { type RecoveryRequest, decodeRecoveryRequest } from './recovery-request.js';
 import { type Steps, attempt, parallel, perform } from './steps.js';
 
 /** Limits the requests that a waiting member sends to the backup store. */

@@ -17,6 +17,7 @@ import {
 } from '@conclave/base';
 import { createLogSync, type DurableLog, FIRST_SEGMENT, openLog } from '@conclave/log';
 import { KV_OPTIONS } from '@conclave/mvcc';
+import type { MemberIdentity } from '@conclave/recovery';
 import {
   StateMachine,
   type V2State,
@@ -25,7 +26,7 @@ import {
   entryId,
 } from '@conclave/statemachine';
 import { type Entry, EntryType, type HardState } from '@conclave/wire';
-import type { InitialLog, MemberIdentity } from './initial-log.js';
+import type { InitialLog } from './initial-log.js';
 import { type OpenedLog, repairLog } from './repair-log.js';
 
 /** Bounds the size that a log file may declare. Larger than any reasonable request limit. */

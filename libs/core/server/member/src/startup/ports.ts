@@ -1,18 +1,21 @@
 /** What `Startup` needs from its host. The node app implements this with files and sockets. */
 import type { Clock, Probe, Index, Term } from '@conclave/base';
+import {
+  type BackupFacts,
+  type ConfiguredMembers,
+  type Contents,
+  type DataFacts,
+  type JoinStore,
+  type JoinTransport,
+  type KnownPeer,
+  type MemberIdentity,
+  type Observations,
+  type PeerReport,
+  type UnusableData,
+  damageOf,
+} from '@conclave/recovery';
 import type { Entry } from '@conclave/wire';
-import { type JoinStore, type UnusableData, damageOf } from '../join/join-record.js';
-import type { JoinTransport } from '../join/messages.js';
-import type { KnownPeer } from '../peers/known-peers.js';
-import type { Contents } from './contents.js';
-import type {
-  BackupFacts,
-  ConfiguredMembers,
-  DataFacts,
-  Observations,
-  PeerReport,
-} from './facts.js';
-import type { DeriveMemberId, InitialLog, MemberIdentity } from './initial-log.js';
+import type { DeriveMemberId, InitialLog } from './initial-log.js';
 import type { OpenedMember } from './open-member.js';
 
 export type Done<T> = (result: T | Error) => void;

@@ -1,6 +1,7 @@
 /** What `--force-new-cluster` writes to the log. */
 import { type Probe, hexId, type Index, type Term } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
+import type { MemberIdentity } from '@conclave/recovery';
 import { soleVoterEntry } from '@conclave/replica';
 import { Feature, type GapMode, epochEntryData } from '@conclave/statemachine';
 import {
@@ -13,7 +14,6 @@ import {
   RequestHeader,
   encodeInternalRaftRequest,
 } from '@conclave/wire';
-import type { MemberIdentity } from './initial-log.js';
 
 export interface ForceOptions {
   readonly gap: GapMode;

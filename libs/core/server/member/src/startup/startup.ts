@@ -7,40 +7,48 @@
  * After a crash at any step, the next start decides again.
  */
 import { ConclaveError, hexId } from '@conclave/base';
-import { epochIdFrom } from '@conclave/statemachine';
 import {
-  type JoinRecord,
-  type UnusableData,
-  markUnusable,
-  newJoinRecord,
-  writeJoinRecord,
-} from '../join/join-record.js';
-import {
+  type Admission,
   CHANGE_TIMEOUT_MS,
+  type Contents,
+  type JoinRecord,
   type JoinReply,
   type JoinRequest,
   type JoinResponse,
+  type KnownPeer,
+  type MemberIdentity,
+  type NewMember,
+  type Plan,
+  type RecoveryStatus,
+  type StartFlags,
+  type UnusableData,
   checkToken,
+  consent,
+  decideStart,
   describeReply,
+  flagsDigest,
+  forceOutcome,
+  isUnknown,
+  joinedClusterCreatedWith,
+  markUnusable,
+  newJoinRecord,
+  problemOf,
+  refuse,
+  restoreFlags,
+  storedDecision,
   wait,
-} from '../join/messages.js';
+  waitToJoin,
+  writeJoinRecord,
+} from '@conclave/recovery';
+import { epochIdFrom } from '@conclave/statemachine';
 import { WaitLog } from '../join/wait-log.js';
-import type { KnownPeer } from '../peers/known-peers.js';
-import type { RecoveryStatus } from '../recovery-status.js';
-import { decideStart, problemOf } from './decide.js';
-import { consent, flagsDigest, storedDecision } from './decide-auto-join.js';
-import { forceOutcome } from './decide-force.js';
-import { joinedClusterCreatedWith, restoreFlags } from './decide-restore.js';
-import { type StartFlags, isUnknown } from './facts.js';
-import { JOINING_LOG, newClusterLog, type MemberIdentity } from './initial-log.js';
+import { JOINING_LOG, newClusterLog } from './initial-log.js';
 import { moveMember } from './move-member.js';
 import { Observer } from './observer.js';
 import type { OpenedMember } from './open-member.js';
-import { type Admission, type NewMember, type Plan, refuse, waitToJoin } from './plan.js';
 import type { Done, StartupPorts } from './ports.js';
 import { becomeSoleVoter, type ForceOptions, soleVoterEntries } from './sole-voter.js';
 import { StepFailure, type Steps, perform, runSteps } from './steps.js';
-import type { Contents } from './contents.js';
 
 const RETRY_MS = 300;
 /** Without `--auto-join`, a new member waits only for the backup store. */

@@ -3,6 +3,19 @@ import { type AutoJoin, attachAutoJoin } from '@conclave/admission';
 import { NO_PROBE, type Probe, Random, assertDefined, PollLoop } from '@conclave/base';
 import { attachInsight } from '@conclave/insight';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
+import {
+  type ConfiguredMembers,
+  type JoinReply,
+  type JoinRequest,
+  type JoinStore,
+  type JoinTransport,
+  type Plan,
+  type StartFlags,
+  type UnusableData,
+  decodeJoinRequest,
+  decodeJoinResponse,
+  encodeJson,
+} from '@conclave/recovery';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import {
   ISOLATED_STARTUP,
@@ -15,21 +28,10 @@ import {
   memoryStartupDisk,
 } from '@conclave/testkit';
 import { V2Keys, v2Attachment } from '@conclave/v2-service';
-import type { JoinStore, UnusableData } from '../join/join-record.js';
-import { encodeJson } from '../join/json-schema.js';
-import {
-  type JoinReply,
-  type JoinRequest,
-  type JoinTransport,
-  decodeJoinRequest,
-  decodeJoinResponse,
-} from '../join/messages.js';
 import { type MemberSettings, SETTINGS_DEFAULT, memberOptions } from '../member-options.js';
 import { Member, type MemberPorts } from '../member.js';
-import type { ConfiguredMembers, StartFlags } from '../startup/facts.js';
 import { newClusterLog } from '../startup/initial-log.js';
 import { openMember } from '../startup/open-member.js';
-import type { Plan } from '../startup/plan.js';
 import type { StartupPorts } from '../startup/ports.js';
 import { type StartedMember, Startup } from '../startup/startup.js';
 

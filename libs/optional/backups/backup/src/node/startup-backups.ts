@@ -6,16 +6,16 @@ import { access, constants } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeConfig, RestoreConfig, StartContext, StartupFeatures } from '@conclave/node';
-import { StoreError } from '../store/object-store.js';
-import { parseStoreUrl } from '../store/store-url.js';
-import { type Probe, assertDefined } from '@conclave/base';
 import type {
   BackupFacts,
   KnownPeer,
   MemberIdentity,
   Observations,
   StartFlags,
-} from '@conclave/member';
+} from '@conclave/recovery';
+import { StoreError } from '../store/object-store.js';
+import { parseStoreUrl } from '../store/store-url.js';
+import { type Probe, assertDefined } from '@conclave/base';
 import {
   type NewMemberReport,
   type ProgressReporter,

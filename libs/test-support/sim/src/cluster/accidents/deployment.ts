@@ -1,5 +1,5 @@
 /** What the members of one intended cluster share: their flags, discovery token and archive. */
-import type { BootstrapFlags, ConfiguredMembers, StartFlags } from '@conclave/member';
+import type { BootstrapFlags, ConfiguredMembers, StartFlags } from '@conclave/recovery';
 import type { Replica } from '@conclave/replica';
 import type { SimObjectStore } from '../archive/object-store.js';
 import { memberOfURL } from '../processes/member-settings.js';

@@ -19,12 +19,8 @@ import {
   timelinePrefix,
 } from '@conclave/archive';
 import { type EngineRow, NO_PROBE, assert } from '@conclave/base';
-import {
-  type BackupFacts,
-  type KnownPeer,
-  type MemberIdentity,
-  restoredLog,
-} from '@conclave/member';
+import { restoredLog } from '@conclave/member';
+import type { BackupFacts, KnownPeer, MemberIdentity } from '@conclave/recovery';
 import { Feature, restoredRows, survivesRestore } from '@conclave/statemachine';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import { decoded, replaySegment } from '../archive/replay.js';

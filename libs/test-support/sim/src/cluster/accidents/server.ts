@@ -4,25 +4,27 @@
  */
 import { type CallHandler, NO_PROBE, type Probe, type Random, PollLoop } from '@conclave/base';
 import {
-  type BootstrapFlags,
-  type JoinHandler,
-  type JoinStore,
-  type KnownPeer,
   Member,
   type MemberPorts,
   NOT_READY,
   type OpenedMember,
-  type PeerReport,
-  type StartFlags,
   Startup,
   type StartupDisk,
   type StartupPorts,
-  type UnusableData,
   bootstrapMember,
-  markUnusable,
   openMember,
   restoredLog,
 } from '@conclave/member';
+import {
+  type BootstrapFlags,
+  type JoinHandler,
+  type JoinStore,
+  type KnownPeer,
+  type PeerReport,
+  type StartFlags,
+  type UnusableData,
+  markUnusable,
+} from '@conclave/recovery';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { ISOLATED_STARTUP, START_FLAGS, memoryStartupDisk } from '@conclave/testkit';
 import { V2Keys } from '@conclave/v2-service';

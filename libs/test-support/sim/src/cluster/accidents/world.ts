@@ -1,6 +1,6 @@
 /** The machines, the network and the clients of an accident scenario. */
 import { Random, assertDefined } from '@conclave/base';
-import type { BootstrapFlags } from '@conclave/member';
+import type { BootstrapFlags } from '@conclave/recovery';
 import { type Replica, memberProposal } from '@conclave/replica';
 import { PutRequest, RequestField } from '@conclave/wire';
 import { Coverage } from '../../coverage.js';

@@ -4,7 +4,7 @@
  * leader has every committed entry (I12).
  */
 import type { Index, Term } from '@conclave/base';
-import type { MemberIdentity } from '@conclave/member';
+import type { MemberIdentity } from '@conclave/recovery';
 import { failSafety } from '../../failure.js';
 
 export class JoinChecker {

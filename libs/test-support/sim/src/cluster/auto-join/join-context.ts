@@ -1,6 +1,7 @@
 /** What the processes of an auto-join scenario share, and how they run the production `Startup`. */
 import type { Probe } from '@conclave/base';
-import { type BootstrapFlags, Startup, type StartupDisk } from '@conclave/member';
+import { Startup, type StartupDisk } from '@conclave/member';
+import type { BootstrapFlags } from '@conclave/recovery';
 import { ISOLATED_STARTUP, START_FLAGS } from '@conclave/testkit';
 import type { Host } from '../processes/host.js';
 import { memberOfURL } from '../processes/member-settings.js';

@@ -1,16 +1,15 @@
 /** Starts a member that has `--auto-join` with the production start-up, and reports it to the checker. */
 import type { Probe } from '@conclave/base';
 import type { AutoJoinHostPorts } from '@conclave/admission';
+import type { StartedMember, StartupDisk } from '@conclave/member';
 import {
   type BootstrapFlags,
   type JoinHandler,
   type JoinStore,
-  type StartedMember,
-  type StartupDisk,
   type UnusableData,
   damageOf,
   markUnusable,
-} from '@conclave/member';
+} from '@conclave/recovery';
 import { memoryStartupDisk } from '@conclave/testkit';
 import { failLiveness } from '../../failure.js';
 import type { Coverage } from '../../coverage.js';

@@ -1,13 +1,13 @@
 /** Carries the requests of automatic joining over the simulated network, in the production encoding. */
 import { assert } from '@conclave/base';
 import {
+  type JoinHandler,
   type JoinReply,
   type JoinTransport,
   decodeJoinRequest,
   decodeJoinResponse,
-  encodeJoinMessage,
-  type JoinHandler,
-} from '@conclave/member';
+  encodeJson,
+} from '@conclave/recovery';
 import type { Network } from '../network/network.js';
 import type { Host } from '../processes/host.js';
 
@@ -40,11 +40,11 @@ export function joinTransport({ network, resolve }: JoinNetwork, host: Host): Jo
         return host.after(2 * network.latencyMs(), unreachable('connection refused'));
       }
       const { generation } = host;
-      const received = decodeJoinRequest(encodeJoinMessage(request));
+      const received = decodeJoinRequest(encodeJson(request));
       assert(received !== null, 'a join request can be decoded');
       network.send(host, target.host, network.latencyMs(), false, () => {
         target.joinHandler?.(received, (response) => {
-          const reply = decodeJoinResponse(encodeJoinMessage(response));
+          const reply = decodeJoinResponse(encodeJson(response));
           assert(reply !== null, 'a join response can be decoded');
           if (host.generation !== generation) return;
           network.send(target.host, host, network.latencyMs(), false, () => finish(reply));

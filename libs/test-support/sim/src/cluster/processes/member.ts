@@ -5,10 +5,7 @@
 import type { ArchiveUploader } from '@conclave/archive';
 import { type CallHandler, NO_PROBE, type Probe, Random, crc32c, PollLoop } from '@conclave/base';
 import {
-  type BootstrapFlags,
   JOINING_LOG,
-  type JoinHandler,
-  type KnownPeer,
   Member,
   type MemberPorts,
   NOT_READY,
@@ -16,10 +13,11 @@ import {
   Startup,
   type StartupDisk,
   newClusterLog,
-  resolveInitialMembers,
   openMember,
+  resolveInitialMembers,
 } from '@conclave/member';
 import type { DurableLog } from '@conclave/log';
+import type { BootstrapFlags, JoinHandler, KnownPeer } from '@conclave/recovery';
 import type { Replica } from '@conclave/replica';
 import {
   type CrashFate,

@@ -6,7 +6,7 @@ import {
   createdWith,
   encodeRecoveryRequest,
   readJoinRecord,
-} from '@conclave/member';
+} from '@conclave/recovery';
 import type { TimelineNode } from '../timeline-tree.js';
 import type { Server } from '../server.js';
 import type { World } from '../world.js';

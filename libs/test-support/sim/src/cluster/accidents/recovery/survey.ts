@@ -14,7 +14,7 @@ import {
   type Survey,
   selectCluster,
 } from '@conclave/diagnostics';
-import type { DataSummary } from '@conclave/member';
+import type { DataSummary } from '@conclave/recovery';
 import { TaskQueue, readMemoryHome } from '@conclave/testkit';
 import { decoded } from '../../archive/replay.js';
 import type { Host } from '../../processes/host.js';

@@ -3,9 +3,9 @@
  * member may have data, so only the operator can decide that it is lost.
  */
 import { shellWord } from '@conclave/base';
-import { sharesUrl } from '../join/join-rule.js';
-import type { ContactReply } from '../join/messages.js';
+import type { ContactReply } from '../formats/join-messages.js';
 import type { ConfiguredMember, ConfiguredMembers } from './facts.js';
+import { sharesUrl } from './join-rule.js';
 
 const RESTORE_ELSEWHERE =
   'To restore on other machines, delete the discovery token and create it again (see "Restore on new machines" in docs/guides/operators/discovery.md)';

@@ -3,15 +3,18 @@
  * requested but could not be established is `Unknown`, which never means "empty".
  */
 import type { Index } from '@conclave/base';
-import { type DataCopy, copyAt } from '@conclave/recovery';
 import type { GapMode } from '@conclave/statemachine';
-import type { JoinRecord, UnusableData } from '../join/join-record.js';
-import type { ContactReply } from '../join/messages.js';
-import type { KnownPeer } from '../peers/known-peers.js';
-import type { RemoteCluster } from '../peers/peers.js';
+import type {
+  BootstrapFlags,
+  KnownPeer,
+  MemberIdentity,
+  RemoteCluster,
+} from '../formats/identities.js';
+import type { ContactReply } from '../formats/join-messages.js';
+import type { JoinRecord, UnusableData } from '../formats/join-record.js';
+import type { RecoveryRequest } from '../formats/recovery-request.js';
+import { type DataCopy, copyAt } from '../model/data-copy.js';
 import type { Contents } from './contents.js';
-import type { BootstrapFlags, MemberIdentity } from './initial-log.js';
-import type { RecoveryRequest } from './recovery-request.js';
 
 export interface Unknown {
   readonly unknown: string;

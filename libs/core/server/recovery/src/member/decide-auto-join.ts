@@ -7,8 +7,7 @@
  * later has another incarnation.
  */
 import { crc32c, encodeUtf8, hexId } from '@conclave/base';
-import type { UnusableData } from '../join/join-record.js';
-import { findPredecessor, sharesUrl, stillRunning } from '../join/join-rule.js';
+import type { KnownPeer } from '../formats/identities.js';
 import {
   type BootstrapDecision,
   type ContactReply,
@@ -18,12 +17,13 @@ import {
   type MemberStatus,
   describeReply,
   wait,
-} from '../join/messages.js';
-import type { KnownPeer } from '../peers/known-peers.js';
+} from '../formats/join-messages.js';
+import type { UnusableData } from '../formats/join-record.js';
 import { bootstrapAdvice } from './bootstrap-advice.js';
 import { chooseSource, newCluster } from './decide-first-start.js';
 import { predatesRestore, restoreFlags, waitForRestores } from './decide-restore.js';
 import { NO_RESPONSE, type StartFacts, type StartFlags, isProblem, isUnknown } from './facts.js';
+import { findPredecessor, sharesUrl, stillRunning } from './join-rule.js';
 import { type Decision, observe, refuse, waitToJoin, warn } from './plan.js';
 
 /**

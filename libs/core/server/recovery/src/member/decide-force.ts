@@ -6,8 +6,11 @@
  * join in between. A start without the flag deletes the record.
  */
 import { isCopyOf, ownerRecord } from '@conclave/base';
-import { type DataCopy, copiesAhead, copyAt, formsQuorum, isSameCluster } from '@conclave/recovery';
-import { sharesUrl } from '../join/join-rule.js';
+import type { MemberIdentity } from '../formats/identities.js';
+import type { Risk } from '../formats/recovery-request.js';
+import { type DataCopy, copyAt } from '../model/data-copy.js';
+import { copiesAhead, isSameCluster } from '../model/lineage.js';
+import { formsQuorum } from '../model/quorum.js';
 import type { Contents } from './contents.js';
 import {
   type PeerCopy,
@@ -17,9 +20,8 @@ import {
   peerCopies,
   reportsOf,
 } from './facts.js';
-import type { MemberIdentity } from './initial-log.js';
+import { sharesUrl } from './join-rule.js';
 import { type Decision, type Plan, type Warning, observe, refuse, warn } from './plan.js';
-import type { Risk } from './recovery-request.js';
 
 /** The name of the record. Operators delete this file, so it must not change. */
 export const FORCE_RECORD = 'force-new-cluster';

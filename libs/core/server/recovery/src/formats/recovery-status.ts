@@ -4,17 +4,7 @@
  */
 import type { Index, Term } from '@conclave/base';
 import type { Epoch, MemberRecord } from '@conclave/statemachine';
-import {
-  count,
-  decodeJson,
-  flag,
-  id,
-  list,
-  object,
-  optional,
-  text,
-  union,
-} from './join/json-schema.js';
+import { count, decodeJson, flag, id, list, object, optional, text, union } from './json-schema.js';
 
 export const RECOVERY_PATH = '/debug/recovery';
 /** The state's limit, and room for the entries that are not applied yet. */

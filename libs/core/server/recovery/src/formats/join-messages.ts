@@ -1,7 +1,7 @@
 /** The messages of automatic joining (ADR 20). Every request is idempotent. */
 import { Feature } from '@conclave/statemachine';
 import type { TimelinePosition } from '@conclave/wire';
-import type { KnownPeer } from '../peers/known-peers.js';
+import type { KnownPeer } from './identities.js';
 import {
   count,
   decodeJson,

@@ -13,8 +13,8 @@
  * 4. No process starts under the identity of one that is running.
  */
 import { REPLACE_MEMBER_ADVICE, hexId } from '@conclave/base';
-import type { UnusableData } from '../join/join-record.js';
-import { sharesUrl } from '../join/join-rule.js';
+import type { MemberIdentity } from '../formats/identities.js';
+import type { UnusableData } from '../formats/join-record.js';
 import type { Contents } from './contents.js';
 import { decideAutoJoin } from './decide-auto-join.js';
 import { decideFirstStart } from './decide-first-start.js';
@@ -29,7 +29,7 @@ import {
 import { decideRequest } from './decide-request.js';
 import { checkRestoreFlags } from './decide-restore.js';
 import { type MixedData, type StartFacts, isUnknown, reportsOf } from './facts.js';
-import type { MemberIdentity } from './initial-log.js';
+import { sharesUrl } from './join-rule.js';
 import { type Decision, type Warning, observe, refuse, warn } from './plan.js';
 
 export function decideStart(facts: StartFacts): Decision {

@@ -1,9 +1,9 @@
 /** What a member does when it starts. The log, `--dry-run` and `conclavectl doctor` print this value. */
-import type { UnusableData } from '../join/join-record.js';
-import type { BootstrapDecision, MemberStatus, ReportedMember } from '../join/messages.js';
-import type { KnownPeer } from '../peers/known-peers.js';
+import type { KnownPeer } from '../formats/identities.js';
+import type { BootstrapDecision, MemberStatus, ReportedMember } from '../formats/join-messages.js';
+import type { UnusableData } from '../formats/join-record.js';
+import type { RecoveryRequest } from '../formats/recovery-request.js';
 import type { Observations } from './facts.js';
-import type { RecoveryRequest } from './recovery-request.js';
 
 export interface NewMember {
   readonly clusterId: bigint;

@@ -4,6 +4,7 @@
  */
 import type { Index, Term } from '@conclave/base';
 import { GAP_MODES, type GapMode } from '@conclave/statemachine';
+import type { BootstrapFlags } from './identities.js';
 import {
   count,
   decodeChecked,
@@ -14,8 +15,7 @@ import {
   object,
   oneOf,
   text,
-} from '../join/json-schema.js';
-import type { BootstrapFlags } from './initial-log.js';
+} from './json-schema.js';
 
 export const REQUEST_FILE = 'recovery-request';
 const HEADER = 'conclave-recovery-request 1';

@@ -3,8 +3,8 @@
  * varied when the function requests it, so a plan that lacks a fact in `facts` has not considered it.
  */
 import { START_FLAGS } from '@conclave/testkit';
-import { newJoinRecord } from '../join/join-record.js';
-import type { ContactReply, JoinReply, MemberStatus } from '../join/messages.js';
+import type { ContactReply, JoinReply, MemberStatus } from '../formats/join-messages.js';
+import { newJoinRecord } from '../formats/join-record.js';
 import type { Contents } from './contents.js';
 import { decideStart } from './decide.js';
 import {

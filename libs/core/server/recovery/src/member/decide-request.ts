@@ -5,12 +5,17 @@
  * Invariant: a request that is stale, or was copied with the directory, has no effect on data. Without data,
  * it prevents the start, because the member could otherwise create an empty cluster.
  */
-import { type DataCopy, isServing } from '@conclave/recovery';
-import { sharesUrl } from '../join/join-rule.js';
+import {
+  REQUEST_FILE,
+  REQUEST_LIFETIME_MS,
+  type RecoveryRequest,
+} from '../formats/recovery-request.js';
+import type { DataCopy } from '../model/data-copy.js';
+import { isServing } from '../model/quorum.js';
 import { checkForce } from './decide-force.js';
 import { type StartFacts, type StartFlags, isUnknown, peerCopies } from './facts.js';
+import { sharesUrl } from './join-rule.js';
 import { type Decision, type Plan, observe, refuse, waitToJoin } from './plan.js';
-import { REQUEST_FILE, REQUEST_LIFETIME_MS, type RecoveryRequest } from './recovery-request.js';
 
 /** The log is missing, or it is all that remains of the member. */
 const LOST_PART_CODES: readonly unknown[] = ['no-wal', 'foreign'];

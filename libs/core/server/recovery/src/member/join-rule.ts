@@ -1,7 +1,7 @@
 /** The rules for an admission that the applicant and the leader share. */
 import { hexId } from '@conclave/base';
 import type { MemberRecord } from '@conclave/statemachine';
-import type { KnownPeer } from '../peers/known-peers.js';
+import type { KnownPeer } from '../formats/identities.js';
 
 type Applicant = Pick<KnownPeer, 'name' | 'peerURLs'>;
 

@@ -7,6 +7,7 @@
  */
 import { isDamage } from '@conclave/base';
 import type { TimelinePosition } from '@conclave/wire';
+import { type BootstrapDecision, COMMITTED_SCHEMA, DECISION_SCHEMA } from './join-messages.js';
 import {
   count,
   decodeChecked,
@@ -19,7 +20,6 @@ import {
   optional,
   text,
 } from './json-schema.js';
-import { type BootstrapDecision, COMMITTED_SCHEMA, DECISION_SCHEMA } from './messages.js';
 
 const HEADER = 'conclave-join 1';
 const MESSAGE_LENGTH_MAX = 1_000;

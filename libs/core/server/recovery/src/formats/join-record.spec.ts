@@ -1,6 +1,6 @@
 import { encodeUtf8 } from '@conclave/base';
+import { decodeJoinRequest } from './join-messages.js';
 import { type JoinStore, damageOf, markUnusable, readJoinRecord } from './join-record.js';
-import { decodeJoinRequest } from './messages.js';
 
 /** Format 1, as it is stored. */
 const SAVED =

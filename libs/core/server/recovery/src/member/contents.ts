@@ -2,8 +2,8 @@
 import type { Index, Term } from '@conclave/base';
 import { type StateSummary, changesSummary, epochIdAt, epochOf } from '@conclave/statemachine';
 import type { Entry, TimelinePosition } from '@conclave/wire';
-import type { DataSummary, ListedMember } from '../recovery-status.js';
-import type { MemberIdentity } from './initial-log.js';
+import type { MemberIdentity } from '../formats/identities.js';
+import type { DataSummary, ListedMember } from '../formats/recovery-status.js';
 
 export interface Contents extends Pick<
   DataSummary,

@@ -4,8 +4,8 @@
  */
 import { hexId } from '@conclave/base';
 import { featureTooLow } from '@conclave/statemachine';
-import { sharesUrl } from '../join/join-rule.js';
-import type { KnownPeer } from '../peers/known-peers.js';
+import type { KnownPeer } from '../formats/identities.js';
+import type { BootstrapDecision } from '../formats/join-messages.js';
 import { waitForRestores } from './decide-restore.js';
 import {
   type BackupFacts,
@@ -15,8 +15,8 @@ import {
   isUnknown,
   reportsOf,
 } from './facts.js';
+import { sharesUrl } from './join-rule.js';
 import { type Decision, type NewMember, type Plan, observe, refuse, waitToJoin } from './plan.js';
-import type { BootstrapDecision } from '../join/messages.js';
 
 export function decideFirstStart(facts: StartFacts): Decision {
   const { flags, configured, peers, backups } = facts;

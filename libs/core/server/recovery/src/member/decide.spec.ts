@@ -1,14 +1,14 @@
 /** Examples of each start-up decision. `decide.slow.spec.ts` checks the invariants on all facts. */
 import { START_FLAGS } from '@conclave/testkit';
-import { type UnusableData, newJoinRecord } from '../join/join-record.js';
-import type { BootstrapDecision, JoinReply, MemberStatus } from '../join/messages.js';
+import type { BootstrapDecision, JoinReply, MemberStatus } from '../formats/join-messages.js';
+import { type UnusableData, newJoinRecord } from '../formats/join-record.js';
+import type { RecoveryRequest } from '../formats/recovery-request.js';
 import type { Contents } from './contents.js';
 import { flagsDigest } from './decide-auto-join.js';
 import { joinedClusterCreatedWith } from './decide-restore.js';
 import { decideStart } from './decide.js';
 import type { MixedData, PeerReport, StartFacts, StartFlags } from './facts.js';
 import { type Decision, type Plan, describePlan } from './plan.js';
-import type { RecoveryRequest } from './recovery-request.js';
 
 const CLUSTER = 7n;
 const UNKNOWN = { unknown: 'timed out' };

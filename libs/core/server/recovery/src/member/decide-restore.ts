@@ -5,8 +5,8 @@
  * which the cluster was created distinguish the two in most cases. In the others, the member waits for a
  * bounded time, rejoins, and reports that it has restored nothing.
  */
-import type { JoinRecord } from '../join/join-record.js';
-import type { MemberStatus } from '../join/messages.js';
+import type { MemberStatus } from '../formats/join-messages.js';
+import type { JoinRecord } from '../formats/join-record.js';
 import type { StartFacts, StartFlags } from './facts.js';
 import { type Decision, type Plan, waitToJoin, warn } from './plan.js';
 
