@@ -8,7 +8,7 @@ const REPLICA = 'libs/core/server/replica/src/replica.ts';
 const FORK_GUARD = 'libs/core/server/replica/src/timeline/fork-guard.ts';
 const MEMBER = 'libs/core/server/member/src';
 const ADMISSION = 'libs/optional/auto-join/admission/src/admission.ts';
-const DIAGNOSTICS = 'libs/client/diagnostics/src/recovery';
+const RECOVERY = 'libs/core/server/recovery/src';
 const SIMULATOR = 'libs/test-support/sim/src/cluster/accidents';
 
 export const REGRESSIONS: Mutant[] = [
@@ -87,15 +87,15 @@ export const REGRESSIONS: Mutant[] = [
     id: '410',
     what: 'doctor misses a fork between short timelines without epochs',
     scripts: ['accidents-advice-short-timeline-without-epochs'],
-    file: `${DIAGNOSTICS}/copies.ts`,
-    find: 'if (copy.forkedPeers?.includes(other.memberId)) return true;',
+    file: `${RECOVERY}/model/lineage.ts`,
+    find: 'if (copy.forkedPeers?.some((id) => id === other.memberId)) return true;',
     replace: '',
   },
   {
     id: '411',
     what: 'doctor does not mention entries that the cluster will overwrite',
     scripts: ['accidents-advice-write-looks-uncommitted'],
-    file: `${DIAGNOSTICS}/recovery-plan.ts`,
+    file: `${RECOVERY}/operator/recovery-plan.ts`,
     find: 'notes.push(...uncommittedNotes(situation));',
     replace: '',
   },

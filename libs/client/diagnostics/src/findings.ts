@@ -1,4 +1,5 @@
 /** Runs every health check. `conclavectl doctor` and the console both use this. */
+import type { Survey } from '@conclave/recovery';
 import { CERTIFICATE_REVOKED } from '@conclave/wire';
 import { recoverCommands, runDoctor } from './advice/actions.js';
 import { advice, adviceText, renderAdvice } from './advice/advice.js';
@@ -15,7 +16,6 @@ import type { ClusterFacts, Diagnosis, EndpointFacts, Finding, FindingLevel } fr
 import { checkQuotas } from './prefix-quotas.js';
 import { checkUpgrade } from './upgrade.js';
 import { PROCESS, type ServiceCommands } from './advice/service-commands.js';
-import type { Survey } from './recovery/copies.js';
 import { correctRestartAdvice } from './recovery/restart-advice.js';
 
 /** In ascending order of severity. */

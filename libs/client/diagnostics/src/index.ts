@@ -49,27 +49,6 @@ export {
   compareMemberNames,
   memberDisplayName,
 } from './facts.js';
-export {
-  type ArchiveCopy,
-  type Copy,
-  type MemberCopy,
-  type Survey,
-  selectCluster,
-} from './recovery/copies.js';
-export {
-  type Assessment,
-  type RecoveryContext,
-  assessRecovery,
-  quorumState,
-} from './recovery/assess-recovery.js';
-export {
-  type RecoveryChoice,
-  type RecoveryPlan,
-  describeCopies,
-  planRecovery,
-} from './recovery/recovery-plan.js';
-export type { RecoveryStep, StepTarget } from './recovery/recovery-steps.js';
-export { type ListedMember, surveyFindings } from './recovery/situation.js';
 export { type DiscoveryState, discoveryState, discoveryText } from './discovery-state.js';
 export { type GatewayRow, gatewayRelease, gatewayRows } from './gateway-rows.js';
 export { MetricsText, type SeriesName, type SeriesPrefix } from './metrics-text.js';
@@ -90,6 +69,7 @@ export {
   priorityName,
   quotaWarnings,
 } from './prefix-quotas.js';
+export { surveyFindings } from './recovery/survey-findings.js';
 export { joinEnvironment, otherFlagsText, startCommandLines } from './start-commands.js';
 export { type RestartEvidence, assessRestart, faultTolerance } from './fault-tolerance.js';
 export { type LatencyCause, type SlowCallExplanation, explainSlowCall } from './slow-call.js';
@@ -107,7 +87,6 @@ export {
 export { exampleUrl, plaintextPeerWarning } from './url-schemes.js';
 export { formatBinaryBytes, listOf, plural } from './wording.js';
 export { changeBlocker, hasCorruption, lacksQuorum } from './check-quorum.js';
-export { memberListConflict } from './recovery/restored-members.js';
 export {
   ACCESS_RETURNS,
   RENEW_CERTIFICATES,

@@ -31,6 +31,7 @@ export {
   mainCause,
   totalDelayMs,
 } from './commit-delay.js';
+export { listOf, plural } from './phrases.js';
 export { quorumOf } from './quorum.js';
 export { CLIENT_MEMORY_FULL, UNCOUNTED_WATCHES, type WatchMemory } from './calls/watch-memory.js';
 export { MemoryGauge } from './metrics/memory-gauge.js';

@@ -10,20 +10,20 @@
  * Invariants: `linkUp` and `linkDown` alternate for a link. Link IDs are never reused. Each member
  * has at most one link whose reports reach the router.
  * All links of the router belong to one cluster. Until that is chosen, and while it is unreachable, links
- * to other clusters are held without being used (see `cluster-choice.ts`).
+ * to other clusters are held without being used (see `chooseFirstCluster`).
  */
 import { type Channel, type Clock, type Probe, assert, hexId } from '@conclave/base';
-import type { HelloResponse, MembersFrame, RefusalCode, Revocations } from '@conclave/wire';
-import type { RouterOptions } from '../options.js';
-import type { Router } from '../router.js';
 import {
   START_MS,
+  ServedTimeline,
   chooseFirstCluster,
   chooseSuccessor,
   coversMost,
   isProvisional,
-} from './cluster-choice.js';
-import { ServedTimeline } from './served-timeline.js';
+} from '@conclave/recovery';
+import type { HelloResponse, MembersFrame, RefusalCode, Revocations } from '@conclave/wire';
+import type { RouterOptions } from '../options.js';
+import type { Router } from '../router.js';
 
 type LinkRouter = Pick<Router, 'linkUp' | 'linkDown' | 'memberReport' | 'timelineChanged'>;
 

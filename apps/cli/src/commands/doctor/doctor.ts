@@ -11,22 +11,20 @@ import {
   type Finding,
   type FindingLevel,
   LEVELS,
-  type RecoveryPlan,
   type ServiceCommands,
-  type Survey,
+  continuousBackup,
   describeInterruptions,
   describeWriteOutage,
-  continuousBackup,
   diagnoseCluster,
   lacksQuorum,
   levelLabel,
-  planRecovery,
   plural,
   surveyFindings,
   verifiedText,
 } from '@conclave/diagnostics';
 import { safeJson } from '@conclave/diff-export';
 import { minimizeMemory } from '@conclave/process';
+import { type RecoveryPlan, type Survey, planRecovery } from '@conclave/recovery';
 import { EtcdError } from '@conclave/wire';
 import {
   type ConnectionSettings,

@@ -1,17 +1,21 @@
 /** Finds the copies of a cluster's data: running members, data directories and the continuous backup. */
 import { escapeText } from '@conclave/base';
 import {
-  type Copy,
-  type MemberCopy,
   type MemberFacts,
   MetricsText,
-  type Survey,
   memberDisplayName,
   parseStatusErrors,
-  selectCluster,
 } from '@conclave/diagnostics';
 import type { ArchiveSource } from '@conclave/backup/restore';
-import { RECOVERY_PATH, type RecoveryStatus, decodeRecoveryStatus } from '@conclave/recovery';
+import {
+  type Copy,
+  type MemberCopy,
+  RECOVERY_PATH,
+  type RecoveryStatus,
+  type Survey,
+  decodeRecoveryStatus,
+  selectCluster,
+} from '@conclave/recovery';
 import type { BoundedConnection } from './deadline.js';
 import { httpGet } from './inspect-member.js';
 import { NO_COPIES, mergeCopies } from './stored-copies.js';

@@ -1,13 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  type Finding,
-  type MemberCopy,
-  type RecoveryPlan,
-  diagnoseCluster,
-  planRecovery,
-  saveSnapshot,
-} from '@conclave/diagnostics';
+import { type Finding, diagnoseCluster, saveSnapshot } from '@conclave/diagnostics';
+import { type MemberCopy, type RecoveryPlan, planRecovery } from '@conclave/recovery';
 import { clusterOf } from '../../../../../libs/client/diagnostics/src/testing/members.js';
 import { defaultPeerUrl } from './find-copies.js';
 import { describeStep, formatRecoveryPlan } from './plan-text.js';

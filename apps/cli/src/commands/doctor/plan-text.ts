@@ -1,10 +1,6 @@
 /** Renders a recovery plan as instructions and shell commands. Upper-case words are placeholders. */
 import { escapeText, hexId, shellWord, unreachable } from '@conclave/base';
 import {
-  type ListedMember,
-  type RecoveryPlan,
-  type RecoveryStep,
-  type StepTarget,
   type ServiceCommands,
   type Target,
   adviceText,
@@ -12,6 +8,7 @@ import {
   saveSnapshot,
   word,
 } from '@conclave/diagnostics';
+import type { ListedMember, RecoveryPlan, RecoveryStep, StepTarget } from '@conclave/recovery';
 
 export interface StepText {
   readonly text: string;

@@ -7,10 +7,10 @@ import {
   SYSTEMD,
   SYSTEMD_UNIT,
   type ServiceCommands,
-  type Survey,
   composeCommands,
   helmCommands,
 } from '@conclave/diagnostics';
+import type { Survey } from '@conclave/recovery';
 import type { Environment } from '../../shared/command.js';
 import type { ClusterIdentity, HostFiles } from '../recover/installed-member.js';
 

@@ -3,7 +3,7 @@
  * RocksDB, so they are imported only if they are needed.
  */
 import type { ArchiveSource } from '@conclave/backup/restore';
-import type { ArchiveCopy, Copy, MemberCopy, Survey } from '@conclave/diagnostics';
+import type { ArchiveCopy, Copy, MemberCopy, Survey } from '@conclave/recovery';
 import { failureText } from '../../shared/subcommand/errors.js';
 import { within } from './deadline.js';
 

@@ -2,8 +2,8 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { Copy } from '@conclave/diagnostics';
-import { archiveAt, copyOf } from '../../../../../libs/client/diagnostics/src/testing/copies.js';
+import type { Copy } from '@conclave/recovery';
+import { archiveAt, copyOf } from '../../../../../libs/core/server/recovery/src/testing/copies.js';
 import { confirmedCommands } from '../doctor/service-commands.js';
 import type { HostFiles } from './installed-member.js';
 import { readMemberConfig } from './member-config.js';

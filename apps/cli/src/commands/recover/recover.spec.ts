@@ -1,8 +1,7 @@
 import * as fs from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { MemberCopy } from '@conclave/diagnostics';
-import { decodeRecoveryRequest } from '@conclave/recovery';
+import { type MemberCopy, decodeRecoveryRequest } from '@conclave/recovery';
 import { FLAG_GROUPS } from '../../../../node/src/features.js';
 import { TestCli } from '../../testing/cli.js';
 import { readMemberConfig } from './member-config.js';

@@ -4,23 +4,19 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import {
-  ACCESS_RETURNS,
-  type Assessment,
-  PROCESS,
-  RESTART_CLIENTS,
-  assessRecovery,
-  describeCopies,
-  memberListConflict,
-} from '@conclave/diagnostics';
+import { ACCESS_RETURNS, PROCESS, RESTART_CLIENTS } from '@conclave/diagnostics';
 import type { StagedPoint } from '@conclave/migration';
 import { minimizeMemory } from '@conclave/process';
 import {
+  type Assessment,
   RISKS,
   type RecoveryAction,
   type RestorePoint,
   type Risk,
+  assessRecovery,
+  describeCopies,
   encodeRecoveryRequest,
+  memberListConflict,
 } from '@conclave/recovery';
 import {
   Feature,

@@ -6,7 +6,7 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import type { MemberCopy } from '@conclave/diagnostics';
+import type { MemberCopy } from '@conclave/recovery';
 import { findPreviousData } from '@conclave/storage';
 import { readDirectories } from '../doctor/stored-copies.js';
 import { incarnationOf } from './survey-member.js';

@@ -12,9 +12,9 @@ import {
   withArchive,
   writeArchivedSnapshot,
 } from '@conclave/backup/restore';
-import type { ArchiveCopy } from '@conclave/diagnostics';
 import { openBackupFile } from '@conclave/migration';
 import { readSnapshotStatus } from '@conclave/migration/offline';
+import type { ArchiveCopy } from '@conclave/recovery';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { replaceBackupChecksum } from '@conclave/storage';
 import { readArchiveSource, readReplayTarget } from '../../shared/flags/archive-flags.js';

@@ -3,10 +3,17 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { NO_PROBE } from '@conclave/base';
-import { type RecoveryContext, type Survey, quorumState } from '@conclave/diagnostics';
 import { findMembers } from '@conclave/discovery/node';
 import type { InitialMember } from '@conclave/node';
-import { type SeenData, createdWith, readJoinRecord, sharesUrl } from '@conclave/recovery';
+import {
+  type RecoveryContext,
+  type SeenData,
+  type Survey,
+  createdWith,
+  quorumState,
+  readJoinRecord,
+  sharesUrl,
+} from '@conclave/recovery';
 import { Tls } from '@conclave/sockets';
 import {
   checkDataDirectory,

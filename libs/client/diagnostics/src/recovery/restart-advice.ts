@@ -1,20 +1,19 @@
 /** Replaces the advice to restart a member if the survey shows that a restart would change nothing. */
+import {
+  type ListedMember,
+  type Survey,
+  finishRestore,
+  hasQuorumWithout,
+  nameOf,
+  situationOf,
+} from '@conclave/recovery';
 import { type Advice, advice } from '../advice/advice.js';
 import { RECOVERY_ADVICE, lacksQuorum } from '../check-quorum.js';
 import type { Finding } from '../facts.js';
 import { listOf } from '../wording.js';
-import type { Survey } from './copies.js';
-import { type ListedMember, hasQuorumWithout, nameOf, situationOf } from './situation.js';
 
 const SEE_NOTE = 'waits for the reason in the note below';
 const REJOIN = 'let it rejoin without that data (`recover rejoin`)';
-
-export function finishRestore(restoring: readonly string[]): string {
-  return (
-    `a restore is unfinished on ${listOf(restoring)}. Run the same \`recover restore\` on each member that has not had it, and start all members. ` +
-    'To abandon it, run `recover cancel` on the waiting members, and follow its output'
-  );
-}
 
 export function correctRestartAdvice(
   findings: readonly Finding[],

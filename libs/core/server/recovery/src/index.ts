@@ -1,16 +1,6 @@
 /** Decides which copy of the data is the cluster. See README.md. */
 export { copyOfSummary } from './model/data-copy.js';
-export {
-  areForked,
-  copiesAhead,
-  haveDifferentBackups,
-  isSameCluster,
-  lostEntries,
-  newestCopy,
-  newestFirst,
-  retainedIndex,
-} from './model/lineage.js';
-export { formsQuorum, isServing, votersOf } from './model/quorum.js';
+export { areForked } from './model/lineage.js';
 export type {
   BootstrapFlags,
   KnownPeer,
@@ -59,6 +49,7 @@ export {
 } from './formats/recovery-request.js';
 export {
   type DataSummary,
+  type ListedMember,
   type LostAddress,
   RECOVERY_PATH,
   type RecoveryStatus,
@@ -107,3 +98,42 @@ export {
   refuse,
   waitToJoin,
 } from './member/plan.js';
+export {
+  type Assessment,
+  type RecoveryContext,
+  assessRecovery,
+  quorumState,
+} from './operator/assess-recovery.js';
+export {
+  type RecoveryChoice,
+  type RecoveryPlan,
+  describeCopies,
+  finishRestore,
+  planRecovery,
+} from './operator/recovery-plan.js';
+export type { RecoveryStep, StepTarget } from './operator/recovery-steps.js';
+export { memberListConflict } from './operator/restored-members.js';
+export {
+  type Situation,
+  forkedMembers,
+  hasQuorumWithout,
+  isMemberCopy,
+  nameOf,
+  situationOf,
+  strayDirectories,
+} from './operator/situation.js';
+export {
+  type ArchiveCopy,
+  type Copy,
+  type MemberCopy,
+  type Survey,
+  selectCluster,
+} from './operator/survey.js';
+export {
+  START_MS,
+  chooseFirstCluster,
+  chooseSuccessor,
+  coversMost,
+  isProvisional,
+} from './gateway/cluster-choice.js';
+export { ServedTimeline } from './gateway/served-timeline.js';

@@ -6,13 +6,13 @@
  * and that it leads to a whole cluster (C12).
  */
 import { Random, hexId } from '@conclave/base';
+import { surveyFindings } from '@conclave/diagnostics';
 import {
   type ArchiveCopy,
   type RecoveryChoice,
   type Survey,
   planRecovery,
-  surveyFindings,
-} from '@conclave/diagnostics';
+} from '@conclave/recovery';
 import { failLiveness, failSafety } from '../../../failure.js';
 import { Host } from '../../processes/host.js';
 import type { Recovery } from '../accident-scenario.js';

@@ -1,8 +1,9 @@
 /** `conclavectl recover` on a simulated machine: the production assessment, and the production request. */
-import { type ArchiveCopy, assessRecovery } from '@conclave/diagnostics';
 import {
+  type ArchiveCopy,
   type RecoveryAction,
   type Risk,
+  assessRecovery,
   createdWith,
   encodeRecoveryRequest,
   readJoinRecord,

@@ -1,7 +1,11 @@
 /** Carries out the steps of a recovery on the simulated machines, as their commands would. */
 import { EMPTY_METADATA, Status, unreachable } from '@conclave/base';
-import type { ArchiveCopy, ListedMember, RecoveryStep } from '@conclave/diagnostics';
-import { sharesUrl } from '@conclave/recovery';
+import {
+  type ArchiveCopy,
+  type ListedMember,
+  type RecoveryStep,
+  sharesUrl,
+} from '@conclave/recovery';
 import {
   MemberAddRequest,
   MemberPromoteRequest,

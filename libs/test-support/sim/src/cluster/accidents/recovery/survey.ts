@@ -10,11 +10,11 @@ import {
 } from '@conclave/archive';
 import {
   type ArchiveCopy,
+  type DataSummary,
   type MemberCopy,
   type Survey,
   selectCluster,
-} from '@conclave/diagnostics';
-import type { DataSummary } from '@conclave/recovery';
+} from '@conclave/recovery';
 import { TaskQueue, readMemoryHome } from '@conclave/testkit';
 import { decoded } from '../../archive/replay.js';
 import type { Host } from '../../processes/host.js';

@@ -1,6 +1,6 @@
 import { FIRST, MEMBERS, archiveAt, copyOf, surveyOf } from '../testing/copies.js';
 import { type RecoveryContext, assessRecovery } from './assess-recovery.js';
-import type { Copy, MemberCopy } from './copies.js';
+import type { Copy, MemberCopy } from './survey.js';
 
 const stopped = (index: number, more: Partial<MemberCopy> = {}): MemberCopy =>
   copyOf(1, index, { type: 'directory', name: '', ...more });

@@ -1,12 +1,9 @@
-import type { Finding } from '../facts.js';
+import { type Finding, PROCESS, adviceText, surveyFindings } from '@conclave/diagnostics';
+import { correctRestartAdvice } from '../../../../../client/diagnostics/src/recovery/restart-advice.js';
 import { FIRST, MEMBERS, archiveAt, copyOf, surveyOf } from '../testing/copies.js';
-import type { Copy, MemberCopy, Survey } from './copies.js';
 import { type RecoveryPlan, planRecovery } from './recovery-plan.js';
 import type { RecoveryStep } from './recovery-steps.js';
-import { correctRestartAdvice } from './restart-advice.js';
-import { surveyFindings } from './situation.js';
-import { adviceText } from '../advice/advice.js';
-import { PROCESS } from '../advice/service-commands.js';
+import type { Copy, MemberCopy, Survey } from './survey.js';
 
 function summary(step: RecoveryStep): string {
   const members = 'members' in step ? step.members : 'member' in step ? [step.member] : [];

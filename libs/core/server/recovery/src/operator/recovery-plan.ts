@@ -4,10 +4,8 @@
  * Invariant: a choice that discards data is recommended only if it keeps every committed entry of
  * every source, and all sources could be compared.
  */
-import { hexId } from '@conclave/base';
-import { areForked, newestCopy, newestFirst, retainedIndex } from '@conclave/recovery';
-import { listOf } from '../wording.js';
-import { type Copy, type MemberCopy, type Survey, damagedPart } from './copies.js';
+import { hexId, listOf } from '@conclave/base';
+import { areForked, newestCopy, newestFirst, retainedIndex } from '../model/lineage.js';
 import { lossesOf, lostVoters, uncheckedMembers, unseenLosses, damagedRows } from './losses.js';
 import {
   type RecoveryStep,
@@ -16,18 +14,16 @@ import {
   restartSteps,
   restoreSteps,
 } from './recovery-steps.js';
-import { finishRestore } from './restart-advice.js';
 import {
   type Situation,
-  addressFindings,
   forkedMembers,
   hasQuorumWithout,
   isMemberCopy,
   nameOf,
   situationOf,
   strayDirectories,
-  tlsFindings,
 } from './situation.js';
+import { type Copy, type MemberCopy, type Survey, damagedPart } from './survey.js';
 
 export interface RecoveryChoice {
   readonly title: string;
@@ -100,6 +96,13 @@ export function planRecovery(
   return { copies: describeCopies(survey), notes, choices };
 }
 
+export function finishRestore(restoring: readonly string[]): string {
+  return (
+    `a restore is unfinished on ${listOf(restoring)}. Run the same \`recover restore\` on each member that has not had it, and start all members. ` +
+    'To abandon it, run `recover cancel` on the waiting members, and follow its output'
+  );
+}
+
 export function describeCopies(survey: Survey): RecoveryPlan['copies'] {
   const situation = situationOf(survey);
   const newest = newestCopy(situation.copies);
@@ -135,8 +138,9 @@ function detailOf(copy: Copy, { members }: Situation): string {
 
 function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] {
   const { copies, voters, stopped, unusable, unknown } = situation;
+  const leaderless = copies.filter(isMemberCopy).filter(({ hasLeader }) => !hasLeader);
   // The members that seem lost may only be unreachable.
-  if (tlsFindings(situation).length > 0) return [];
+  if (leaderless.some(({ tlsObstacle }) => tlsObstacle !== undefined)) return [];
   const isComparable = unknown.length === 0 && copies.every((one) => damagedPart(one) !== 'log');
   const complete = isComparable ? newestCopy(copies) : undefined;
   const newest = complete && damagedPart(complete) !== 'state' ? complete : undefined;
@@ -154,7 +158,7 @@ function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] 
   }
   if (voters.length > 0 && hasQuorumWithout(situation, stopped)) {
     notes.push(
-      addressFindings(situation).length > 0
+      leaderless.some(({ lostAddress }) => lostAddress !== undefined)
         ? 'a majority is running, and should elect a leader once the members have their registered peer addresses'
         : 'a majority is running, so it should elect a leader; check the network between the peer URLs. If the logs show ' +
             'that members reject each other, stop all of them, and run doctor again with each --data-dir',

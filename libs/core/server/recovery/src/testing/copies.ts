@@ -1,5 +1,5 @@
 /** Copies of the data of a cluster with three members. */
-import type { ArchiveCopy, Copy, MemberCopy, Survey } from '../recovery/copies.js';
+import type { ArchiveCopy, Copy, MemberCopy, Survey } from '../operator/survey.js';
 
 export const FIRST = { index: 4, term: 2, id: 11 };
 export const MEMBERS = [1, 2, 3].map((n) => ({

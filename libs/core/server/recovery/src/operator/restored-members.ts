@@ -6,8 +6,8 @@
  * with the same names cannot form two, because their quorums would share a member.
  */
 import { escapeText } from '@conclave/base';
-import { votersOf } from '@conclave/recovery';
-import type { NamedMember } from './copies.js';
+import { votersOf } from '../model/quorum.js';
+import type { NamedMember } from './survey.js';
 
 type Members = readonly NamedMember[];
 

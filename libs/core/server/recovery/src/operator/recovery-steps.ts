@@ -6,10 +6,13 @@
  * - A member gives up its data only after another member has a quorum.
  */
 import type { Index } from '@conclave/base';
-import { type Risk, areForked, copiesAhead, lostEntries, retainedIndex } from '@conclave/recovery';
 import { Feature } from '@conclave/statemachine';
-import { type ArchiveCopy, type Copy, type MemberCopy, damagedPart } from './copies.js';
-import { type ListedMember, type Situation, isMemberCopy, membersOf } from './situation.js';
+import type { Risk } from '../formats/recovery-request.js';
+import type { ListedMember } from '../formats/recovery-status.js';
+import { sharesUrl } from '../member/join-rule.js';
+import { areForked, copiesAhead, lostEntries, retainedIndex } from '../model/lineage.js';
+import { type Situation, isMemberCopy, membersOf } from './situation.js';
+import { type ArchiveCopy, type Copy, type MemberCopy, damagedPart } from './survey.js';
 
 /** A member, and the place of its data. Unknown values are empty. */
 export interface StepTarget extends ListedMember {
@@ -77,8 +80,7 @@ function hasAutoJoin({ copies }: Situation): boolean | undefined {
 
 /** A replacement has another ID than its predecessor, but may use its host and data directory. */
 function isSameHost(a: ListedMember, b: ListedMember): boolean {
-  const sharesUrl = a.peerURLs.some((url) => b.peerURLs.includes(url));
-  return a.id === b.id || sharesUrl || (a.name !== '' && a.name === b.name);
+  return a.id === b.id || sharesUrl(a.peerURLs, b.peerURLs) || (a.name !== '' && a.name === b.name);
 }
 
 function ownerOf(copy: MemberCopy, { copies, members }: Situation): StepTarget {

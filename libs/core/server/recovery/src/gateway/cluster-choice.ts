@@ -3,8 +3,8 @@
  * cluster, and the first response is no evidence. The `choose` functions return the responders of the
  * chosen cluster, or null if the gateway must wait.
  */
-import { isSameCluster } from '@conclave/recovery';
 import type { MembersFrame } from '@conclave/wire';
+import { isSameCluster } from '../model/lineage.js';
 
 /** A member that has responded at `url`, and that the gateway does not use yet. */
 export interface Responder {

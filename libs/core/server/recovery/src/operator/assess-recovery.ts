@@ -4,28 +4,14 @@
  * Invariant: unless the operator accepts the risk by name, no action discards a write that a copy is known
  * to have committed, starts a second cluster beside a quorum, or gives up data that a quorum needs.
  */
-import { hexId } from '@conclave/base';
-import {
-  type RecoveryAction,
-  type Risk,
-  areForked,
-  copiesAhead,
-  formsQuorum,
-  haveDifferentBackups,
-  isServing,
-  retainedIndex,
-} from '@conclave/recovery';
-import { listOf } from '../wording.js';
-import {
-  type ArchiveCopy,
-  type Copy,
-  type MemberCopy,
-  type NamedMember,
-  type Survey,
-} from './copies.js';
+import { hexId, listOf } from '@conclave/base';
+import type { RecoveryAction, Risk } from '../formats/recovery-request.js';
+import { areForked, copiesAhead, haveDifferentBackups, retainedIndex } from '../model/lineage.js';
+import { formsQuorum, isServing } from '../model/quorum.js';
 import { lossesOf, uncheckedMembers, unseenLosses, damagedRows } from './losses.js';
 import { type Situation, hasUnusableData, isMemberCopy, situationOf } from './situation.js';
 import { memberListConflict, memberListRemedy } from './restored-members.js';
+import type { ArchiveCopy, Copy, MemberCopy, NamedMember, Survey } from './survey.js';
 
 export interface RecoveryContext {
   readonly action: RecoveryAction;

@@ -6,8 +6,9 @@
  * changes to that timeline only if a later recovery created it, it has a leader, and the current one has
  * had none for a while. It never changes to a clone, a reverted disk or a timeline that it has left.
  */
-import { areForked, copyOfSummary } from '@conclave/recovery';
 import { type MembersFrame, SUMMARY_EPOCHS_MAX, type TimelineSummary } from '@conclave/wire';
+import { copyOfSummary } from '../model/data-copy.js';
+import { areForked } from '../model/lineage.js';
 
 /** Longer than an election. */
 const LEADERLESS_MS = 10_000;

@@ -1,15 +1,9 @@
 /** Describes the writes that a recovery would lose. */
-import { quorumOf } from '@conclave/base';
-import { lostEntries } from '@conclave/recovery';
-import { listOf, plural } from '../wording.js';
-import { type Copy, type MemberCopy, damagedPart } from './copies.js';
-import {
-  type ListedMember,
-  type Situation,
-  nameOf,
-  hasUnusableData,
-  isMemberCopy,
-} from './situation.js';
+import { listOf, plural, quorumOf } from '@conclave/base';
+import type { ListedMember } from '../formats/recovery-status.js';
+import { lostEntries } from '../model/lineage.js';
+import { type Situation, hasUnusableData, isMemberCopy, nameOf } from './situation.js';
+import { type Copy, type MemberCopy, damagedPart } from './survey.js';
 
 /** The voters whose acknowledged entries may be in no copy. */
 export function lostVoters({ missing, unusable }: Situation): ListedMember[] {
