@@ -4,7 +4,7 @@
  *     observe (I/O)  ->  facts  ->  decideStart  ->  plan  ->  execute (I/O)
  *
  * If it lacks a fact, it returns a request for that fact, so an ordinary restart reads no backup and
- * waits for no peer. `startup.ts` runs the loop. `decide.slow.spec.ts` enumerates the facts, and checks:
+ * waits for no peer. `Startup` runs the loop. `decide.slow.spec.ts` enumerates the facts, and checks:
  *
  * 1. No cluster is created while a peer, a backup or a token shows that one exists, or may exist.
  * 2. Unless an operator requests it, data is replaced only if it is unusable, and by a leader that
@@ -12,7 +12,7 @@
  * 3. A recovery flag takes effect, or the plan states why it does not.
  * 4. No process starts under the identity of one that is running.
  */
-import { REPLACE_MEMBER_ADVICE, hexId } from '@conclave/base';
+import { REPLACE_MEMBER_ADVICE, assert, hexId } from '@conclave/base';
 import type { MemberIdentity } from '../formats/identities.js';
 import type { UnusableData } from '../formats/join-record.js';
 import type { Contents } from './contents.js';
@@ -37,10 +37,23 @@ export function decideStart(facts: StartFacts): Decision {
   if (preparation !== null) return preparation;
   const { force } = facts.flags;
   const plan = decideByData(facts);
+  assertKeepsData(facts, plan);
   const isUnforced = plan.type === 'continue' || plan.type === 'replace';
   const decision = force && isUnforced ? warn(plan, spentWarning(facts)) : plan;
   const hasData = isUnforced || ['force', 'copy', 'convert', 'join'].includes(plan.type);
   return hasData && decision.type !== 'observe' ? checkRestoreFlags(facts, decision) : decision;
+}
+
+function assertKeepsData({ flags, data }: StartFacts, plan: Decision): void {
+  if (plan.type === 'bootstrap' || plan.type === 'restore' || plan.type === 'join')
+    assert(data.type === 'empty', 'only an empty directory gets new data');
+  if (plan.type === 'force' || plan.type === 'copy')
+    assert(flags.force, 'only an operator removes the other members');
+  if (plan.type !== 'replace') return;
+  assert(flags.autoJoin !== null, 'only automatic joining replaces data');
+  assert(plan.replaced !== null, 'only unusable data is replaced');
+  const { cause, committed } = plan.replaced;
+  assert(cause === 'removed' || committed !== undefined, 'the leader verifies the last commit');
 }
 
 function decideByData(facts: StartFacts): Decision {

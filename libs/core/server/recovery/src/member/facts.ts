@@ -200,11 +200,7 @@ export function reportsOf(replies: readonly PeerReply[]): (PeerReport & { url: s
 
 /** The processes that responded, as copies. A report has no epochs, so no fork among them is known. */
 export function peerCopies(replies: readonly PeerReply[]): PeerCopy[] {
-  return reportsOf(replies).map((report) => ({
-    ...report,
-    ...copyAt(report.commitIndex, report),
-    url: report.url,
-  }));
+  return reportsOf(replies).map((report) => copyAt(report.commitIndex, report));
 }
 
 export type PeerCopy = DataCopy & Pick<PeerReport, 'isForcing'> & { readonly url: string };

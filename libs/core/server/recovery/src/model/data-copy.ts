@@ -53,10 +53,10 @@ export function copyOfSummary({ origin, appliedIndex, epochs }: TimelineSummary)
 }
 
 /** A log of which only the length is known. Earlier releases do not report even that. */
-export function copyAt(
+export function copyAt<T extends Partial<DataCopy>>(
   index: Index | undefined,
-  owner: Pick<DataCopy, 'clusterId' | 'memberId' | 'url' | 'members' | 'hasLeader'>,
-): DataCopy {
+  owner: T,
+): DataCopy & T {
   return {
     ...owner,
     type: 'position',

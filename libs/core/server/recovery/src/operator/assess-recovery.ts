@@ -4,7 +4,7 @@
  * Invariant: unless the operator accepts the risk by name, no action discards a write that a copy is known
  * to have committed, starts a second cluster beside a quorum, or gives up data that a quorum needs.
  */
-import { hexId, listOf } from '@conclave/base';
+import { assert, hexId, listOf } from '@conclave/base';
 import type { RecoveryAction, Risk } from '../formats/recovery-request.js';
 import { areForked, copiesAhead, haveDifferentBackups, retainedIndex } from '../model/lineage.js';
 import { formsQuorum, isServing } from '../model/quorum.js';
@@ -59,10 +59,20 @@ export function assessRecovery(context: RecoveryContext): Assessment {
   const running = situation.copies.filter(isMemberCopy).filter(({ type }) => type === 'running');
   const { action, own, name } = context;
   const view = { ...context, situation, running, others: running.filter((c) => c.name !== name) };
-  if (action === 'rejoin') return assessRejoin(view);
   if (action === 'restore') return assessRestore(view);
+  if (action === 'rejoin') {
+    const assessment = assessRejoin(view);
+    const { objections, target } = assessment;
+    if (objections.length > 0 || own === 'empty') return assessment;
+    assert(target !== undefined, 'data is given up only to a quorum');
+    assert(own === 'unreadable' || !areForked(target, own), 'a fork is given up only on request');
+    return assessment;
+  }
   if (typeof own === 'string') throw new Error(`${name} has no data to continue from`);
-  return assessContinue(view, own);
+  const assessment = assessContinue(view, own);
+  const isNewest = copiesAhead(own, situation.copies).length === 0;
+  assert(isNewest || assessment.objections.length > 0, 'commits are lost only on request');
+  return assessment;
 }
 
 interface View extends RecoveryContext {
