@@ -407,6 +407,7 @@ export class LinkPool {
         priorities = frame.priorities ?? priorities;
         revocations = frame.revocations ?? revocations;
         const isServed = this.#isServed(linkId, endpoint, frame, incarnation);
+        if (isServed === 'unknown') return true;
         if (wasServed && !isServed) {
           probe.log('error', 'ignoring a member on another timeline', {
             'member-id': id,
@@ -463,7 +464,7 @@ export class LinkPool {
     endpoint: PeerEndpoint,
     frame: MembersFrame,
     incarnation: bigint,
-  ): boolean {
+  ): boolean | 'unknown' {
     const result = this.#timeline.check(
       linkId,
       frame,
@@ -471,6 +472,7 @@ export class LinkPool {
       incarnation,
       this.#list.length > 0 && this.#ownerOf(endpoint) === 0n,
     );
+    if (result === 'unknown') return result;
     if (result !== 'changed') return result === 'same';
     this.#ports.probe.log('warn', 'the cluster has continued on another timeline', {
       'member-id': hexId(endpoint.memberId),

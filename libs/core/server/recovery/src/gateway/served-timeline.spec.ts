@@ -32,7 +32,7 @@ function serving(): ServedTimeline {
 test.each([
   ['lags', report([7], 15), 'same'],
   ['is ahead', report([7, 8, 9], 35), 'same'],
-  ['has no epoch yet', report([], 3), 'same'],
+  ['has no epoch yet', report([], 3), 'unknown'],
   ['runs an earlier release', { ...report([], 3), timeline: undefined }, 'same'],
   ['has forked', report([7, 5], 22), 'other'],
   ['has continued an epoch that has ended', report([7], 99), 'other'],
@@ -106,4 +106,55 @@ test.each([
   served.check(1, report([7, 8], 25), 0, 41n);
   served.linkClosed(1);
   expect(served.check(2, report([5], 12), 60_000, incarnation)).toBe(expected);
+});
+
+describe('a member without an epoch', () => {
+  const NEW = report([], 5);
+
+  test('is followed at its first epoch, although the gateway has seen its incarnation before', () => {
+    const served = serving();
+    served.linkClosed(1);
+    expect(served.check(2, NEW, 100, 42n)).toBe('unknown');
+    expect(served.check(2, report([5], 100), 200, 42n)).toBe('changed');
+  });
+
+  test('is used once it has caught up', () => {
+    const served = serving();
+    expect(served.check(2, report([], 3), 100)).toBe('unknown');
+    expect(served.check(2, report([7], 15), 200)).toBe('same');
+  });
+
+  test('is followed if it keeps the only leader, and is still served after its first epoch', () => {
+    const served = new ServedTimeline();
+    served.check(1, recovered(report([7], 15)), 0);
+    served.linkClosed(1);
+    const results = [100, 10_099, 10_100].map((nowMs) => served.check(2, NEW, nowMs, 42n));
+    expect(results).toEqual(['unknown', 'unknown', 'changed']);
+    expect(served.check(2, report([5], 100), 60_000, 42n)).toBe('same');
+    expect(served.check(2, report([5], 101), 60_100, 42n)).toBe('same');
+  });
+
+  test('is followed at once if it has applied too much to be lagging', () => {
+    const served = serving();
+    served.linkClosed(1);
+    expect(served.check(2, report([], 25), 100)).toBe('changed');
+  });
+
+  test('is not followed while the served timeline has a leader', () => {
+    const served = serving();
+    for (let nowMs = 0; nowMs < 60_000; nowMs += 5_000) {
+      served.check(1, report([7, 8], 25), nowMs);
+      expect(served.check(2, NEW, nowMs)).toBe('unknown');
+    }
+  });
+});
+
+test('an idle cluster is not used beside, or after, the recovery that has replaced it', () => {
+  const served = serving();
+  expect(served.check(2, recovered(report([7, 8, 9], 35)), 100)).toBe('same');
+  expect(served.check(1, report([7, 8], 25), 200)).toBe('unknown');
+  served.linkClosed(2);
+  const later = [300, 60_000].map((nowMs) => served.check(1, report([7, 8], 25), nowMs));
+  expect(later).toEqual(['unknown', 'unknown']);
+  expect(served.check(1, recovered(report([7, 8, 9], 35)), 60_100)).toBe('same');
 });

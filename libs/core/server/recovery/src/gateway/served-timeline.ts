@@ -5,6 +5,10 @@
  * The reports of a member with another timeline are ignored, so the router does not use it. The gateway
  * changes to that timeline only if a later recovery created it, it has a leader, and the current one has
  * had none for a while. It never changes to a clone, a reverted disk or a timeline that it has left.
+ *
+ * A member that has not applied the first epoch, or the latest recovery, may only lag. It may also belong to
+ * a new cluster, or to an idle one that the recovery has replaced. It is not used until its next entries show
+ * which, so that the gateway does not serve a cluster that it would reject a moment later.
  */
 import { type MembersFrame, SUMMARY_EPOCHS_MAX, type TimelineSummary } from '@conclave/wire';
 import { copyOfSummary } from '../model/data-copy.js';
@@ -12,6 +16,11 @@ import { areForked } from '../model/lineage.js';
 
 /** Longer than an election. */
 const LEADERLESS_MS = 10_000;
+/**
+ * Far longer than a new cluster takes to start its first epoch. One that has none by then is not finalized,
+ * or lacks an initial member, and may stay that way.
+ */
+const FIRST_EPOCH_MS = 10_000;
 const LEFT_ORIGINS_MAX = 64;
 const INCARNATIONS_MAX = 64;
 
@@ -26,6 +35,8 @@ export class ServedTimeline {
   readonly #incarnations: bigint[] = [];
   /** For each link to a member of the timeline, when it last reported a leader. */
   readonly #leaderMs = new Map<number, number>();
+  /** For each link to a member whose timeline is unknown, since when it has had the only leader. */
+  readonly #unknownSinceMs = new Map<number, number>();
 
   get recoveryStamp(): number {
     return this.#recoveryStamp;
@@ -45,20 +56,29 @@ export class ServedTimeline {
     nowMs: number,
     incarnation = 0n,
     isOutsider = false,
-  ): 'same' | 'other' | 'changed' {
+  ): 'same' | 'other' | 'unknown' | 'changed' {
     const { timeline, leaderId, members, recoveryStamp = 0 } = frame;
     if (timeline === undefined) return 'same';
     const summary = this.#summary;
-    const isOther =
-      summary !== null &&
-      (areForked(copyOfSummary(summary), copyOfSummary(timeline)) ||
-        this.#isFarBehind(frame, summary));
+    const lineage = summary === null ? 'same' : this.#compare(frame, timeline, summary);
+    const isOther = summary !== null && lineage !== 'same';
+    const sinceMs = this.#unknownSinceMs.get(linkId) ?? nowMs;
+    this.#unknownSinceMs.delete(linkId);
     if (isOther) {
       this.#leaderMs.delete(linkId);
-      if (this.hasLeader(nowMs) || leaderId === 0n) return 'other';
-      // A cluster that is bootstrapped at the address of a removed first member gets the same ID.
-      if (isOutsider && recoveryStamp === 0 && timeline.origin !== summary.origin) return 'other';
-      if (!this.#isRecovered(frame, timeline, summary, incarnation)) return 'other';
+      if (this.hasLeader(nowMs) || leaderId === 0n) return lineage;
+      // A member sends no list until it has published itself, which completes a recovery.
+      if (members.length === 0) return lineage;
+      if (lineage === 'unknown') {
+        this.#unknownSinceMs.set(linkId, sinceMs);
+        const mayLag =
+          timeline.appliedIndex < summary.appliedIndex && nowMs - sinceMs < FIRST_EPOCH_MS;
+        if (timeline.origin !== 0 || mayLag) return lineage;
+      } else {
+        // A cluster that is bootstrapped at the address of a removed first member gets the same ID.
+        if (isOutsider && recoveryStamp === 0 && timeline.origin !== summary.origin) return 'other';
+        if (!this.#isRecovered(frame, timeline, summary, incarnation)) return 'other';
+      }
       if (this.#leftOrigins.push(summary.origin) > LEFT_ORIGINS_MAX) this.#leftOrigins.shift();
     }
     const known = this.#incarnations;
@@ -70,8 +90,10 @@ export class ServedTimeline {
       known.shift();
     if (leaderId === 0n) return 'same';
     this.#leaderMs.set(linkId, nowMs);
-    this.#recoveryStamp = Math.max(this.#recoveryStamp, recoveryStamp);
+    if (timeline.origin === summary?.origin)
+      this.#recoveryStamp = Math.max(this.#recoveryStamp, recoveryStamp);
     if (isOther || timeline.appliedIndex >= (summary?.appliedIndex ?? 0)) {
+      if (timeline.origin !== summary?.origin) this.#recoveryStamp = recoveryStamp;
       this.#summary = timeline;
       this.#term = frame.term;
       if (members.length > 0) this.#voters = members.flatMap((m) => (m.learner ? [] : m.id));
@@ -81,6 +103,19 @@ export class ServedTimeline {
 
   linkClosed(linkId: number): void {
     this.#leaderMs.delete(linkId);
+    this.#unknownSinceMs.delete(linkId);
+  }
+
+  #compare(
+    frame: MembersFrame,
+    timeline: TimelineSummary,
+    served: TimelineSummary,
+  ): 'same' | 'other' | 'unknown' {
+    if (areForked(copyOfSummary(served), copyOfSummary(timeline))) return 'other';
+    if (this.#isFarBehind(frame, served)) return 'other';
+    if (served.origin === 0) return 'same';
+    const { recoveryStamp = this.#recoveryStamp } = frame;
+    return timeline.origin === 0 || recoveryStamp < this.#recoveryStamp ? 'unknown' : 'same';
   }
 
   /** Reports whether an operator created the frame's timeline in order to replace the served one. */
@@ -91,8 +126,6 @@ export class ServedTimeline {
     incarnation: bigint,
   ): boolean {
     const { members, recoveryStamp } = frame;
-    // A member sends no list until it has published itself, which completes a recovery.
-    if (members.length === 0) return false;
     const stamp = recoveryStamp ?? 0;
     if (stamp !== this.#recoveryStamp) return stamp > this.#recoveryStamp;
     if (stamp > 0 || origin === 0) return false;
