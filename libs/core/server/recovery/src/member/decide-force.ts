@@ -8,9 +8,9 @@
 import { isCopyOf, ownerRecord } from '@conclave/base';
 import type { MemberIdentity } from '../formats/identities.js';
 import type { Risk } from '../formats/recovery-request.js';
-import { type DataCopy, copyAt } from '../model/data-copy.js';
+import { copyAt } from '../model/data-copy.js';
 import { copiesAhead, isSameCluster } from '../model/lineage.js';
-import { formsQuorum } from '../model/quorum.js';
+import { wouldHaveQuorum } from '../model/quorum.js';
 import type { Contents } from './contents.js';
 import {
   type PeerCopy,
@@ -137,7 +137,7 @@ export function checkForce(
     return `the members at ${urlsOf(forcing)} ${cause}`;
   }
   const copy = copyAt(own.lastIndex, self);
-  if (hasQuorum(own.salvage ? null : copy, running) && !accepted.includes('live-quorum')) {
+  if (wouldHaveQuorum(own.salvage ? null : copy, running) && !accepted.includes('live-quorum')) {
     return `the cluster can form a quorum with the members that run at ${urlsOf(running)}`;
   }
   const newer = copiesAhead(copy, running);
@@ -152,17 +152,6 @@ function runningPeers({ peers = [] }: StartFacts, self: MemberIdentity): PeerCop
 }
 
 /**
- * This member counts as running, because a start without the flag would complete the quorum. It
- * is null if its data is damaged.
- */
-function hasQuorum(self: DataCopy | null, running: readonly DataCopy[]): boolean {
-  const voting = self === null ? running : [self, ...running];
-  return running.some(
-    (peer) => peer.hasLeader === true || formsQuorum(peer, voting, { match: 'address' }) === 'yes',
-  );
-}
-
-/**
  * A flag that was left in the configuration looks exactly like a second loss of quorum, so only the
  * operator can decide. The return of the other members settles it too.
  */
@@ -173,7 +162,7 @@ function decideSpent(
 ): Decision {
   if (facts.peers === undefined) return observe('peers');
   const isAlone = members.every(({ id, isLearner }) => isLearner || id === self.memberId);
-  if (isAlone || hasQuorum(copyAt(lastIndex, self), runningPeers(facts, self)))
+  if (isAlone || wouldHaveQuorum(copyAt(lastIndex, self), runningPeers(facts, self)))
     return { type: 'continue', reason: 'the cluster has a quorum' };
   const reason =
     'the flag has already taken effect on this data, and no quorum is reachable. If the other members ' +

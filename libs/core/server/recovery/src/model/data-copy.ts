@@ -28,7 +28,7 @@ export interface DataCopy {
   readonly clusterId?: bigint | undefined;
   readonly memberId?: bigint | undefined;
   /** The peer URL at which a running member has responded. */
-  readonly url?: string;
+  readonly url?: string | undefined;
   readonly members?: readonly CopyMember[];
   readonly hasLeader?: boolean | undefined;
   readonly lastIndex: Index;

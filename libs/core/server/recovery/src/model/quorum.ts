@@ -42,3 +42,14 @@ export function formsQuorum(
 export function isServing(copy: DataCopy, running: readonly DataCopy[]): boolean {
   return copy.hasLeader === true && formsQuorum(copy, running) === 'yes';
 }
+
+/**
+ * Reports whether a member that is about to be forced would have a quorum if it started as usual, by the list
+ * of any peer. `self` is null if it cannot run on its data.
+ */
+export function wouldHaveQuorum(self: DataCopy | null, peers: readonly DataCopy[]): boolean {
+  const voting = self === null ? peers : [self, ...peers];
+  return peers.some(
+    (peer) => peer.hasLeader === true || formsQuorum(peer, voting, { match: 'address' }) === 'yes',
+  );
+}

@@ -276,3 +276,21 @@ test('a rejoin compares the state of a member that has lost its WAL', () => {
   const { loses } = assessRecovery({ action: 'rejoin', survey, own, name: 'm1', peerURLs: [] });
   expect(loses).toEqual([expect.stringContaining('after index 20, because the WAL of m1')]);
 });
+
+test('a member that was forced does not rejoin an idle cluster without a warning', () => {
+  const forced = stopped(12, { ...OTHER_TIMELINE, members: MEMBERS.slice(0, 1) });
+  expect(risksOf('rejoin', forced, [led(2, 10), led(3, 10)])).toContain('lost-writes');
+  const formerLeader = stopped(12, { commitIndex: 10 });
+  expect(risksOf('rejoin', formerLeader, [led(2, 10), led(3, 10)])).toEqual(['needless?']);
+});
+
+test('continue is refused if the start would count a quorum that the copies do not show', () => {
+  const members = MEMBERS.map((one) => (one.id === 2n ? { ...one, id: 9n } : one));
+  const successor = copyOf(2, 20, { memberId: 9n, members });
+  expect(risksOf('continue', stopped(20), [successor])).toEqual(['live-quorum']);
+  const forked = copyOf(2, 30, OTHER_TIMELINE);
+  expect(risksOf('continue', stopped(20), [forked])).toEqual(['live-quorum', 'lost-writes']);
+  const learners = MEMBERS.map((one) => ({ ...one, isLearner: one.id === 2n }));
+  const own = stopped(20, { members: learners });
+  expect(risksOf('continue', own, [copyOf(2, 20, { members: learners })])).toEqual([]);
+});

@@ -6,8 +6,15 @@
  */
 import { assert, hexId, listOf } from '@conclave/base';
 import type { RecoveryAction, Risk } from '../formats/recovery-request.js';
-import { areForked, copiesAhead, haveDifferentBackups, retainedIndex } from '../model/lineage.js';
-import { formsQuorum, isServing } from '../model/quorum.js';
+import { copyAt } from '../model/data-copy.js';
+import {
+  areForked,
+  copiesAhead,
+  haveDifferentBackups,
+  isSameCluster,
+  retainedIndex,
+} from '../model/lineage.js';
+import { formsQuorum, isServing, wouldHaveQuorum } from '../model/quorum.js';
 import { lossesOf, uncheckedMembers, unseenLosses, damagedRows } from './losses.js';
 import { type Situation, hasUnusableData, isMemberCopy, situationOf } from './situation.js';
 import { memberListConflict, memberListRemedy } from './restored-members.js';
@@ -65,7 +72,8 @@ export function assessRecovery(context: RecoveryContext): Assessment {
     const { objections, target } = assessment;
     if (objections.length > 0 || own === 'empty') return assessment;
     assert(target !== undefined, 'data is given up only to a quorum');
-    assert(own === 'unreadable' || !areForked(target, own), 'a fork is given up only on request');
+    const isContained = own === 'unreadable' || copiesAhead(target, [own]).length === 0;
+    assert(isContained, 'commits are given up only on request');
     return assessment;
   }
   if (typeof own === 'string') throw new Error(`${name} has no data to continue from`);
@@ -149,6 +157,9 @@ function assessContinue(view: View, own: MemberCopy): Assessment {
   } else if (others.length > 0 && formsQuorum(own, voting) === 'yes') {
     const text = `${name} forms a quorum with ${labelsOf(others)}; start it as usual, or repair the network`;
     objections.unshift({ risk: 'live-quorum', text });
+  } else if (findsQuorumAtStart(own, others)) {
+    const text = `${name} counts ${labelsOf(others)} toward a quorum when it starts, and would then ignore this recovery; stop all members first`;
+    objections.unshift({ risk: 'live-quorum', text });
   }
   const loses = [...lossesOf(own, situation), ...damagedRows(own), ...unseenLosses(situation)];
   const isAlone = own.members.length === 1 && formsQuorum(own, [own]) === 'yes';
@@ -161,6 +172,18 @@ function assessContinue(view: View, own: MemberCopy): Assessment {
   }
   const warning = `${name} is already the only member. Unless its data was reverted or its log advises this recovery, run \`conclavectl recover cancel\` and start it as usual`;
   return { objections, loses, warning };
+}
+
+/** A starting member receives no epochs from its peers, so it also counts those that have forked. */
+function findsQuorumAtStart(own: MemberCopy, others: readonly MemberCopy[]): boolean {
+  const peers = others
+    .filter((peer) => isSameCluster(peer, own) !== 'no' && peer.memberId !== own.memberId)
+    .map(({ memberId, members, commitIndex }) => {
+      const url = members.find(({ id }) => id === memberId)?.peerURLs[0];
+      return copyAt(commitIndex, { memberId, members, url });
+    });
+  const { memberId, lastIndex, damage, isUnusable } = own;
+  return wouldHaveQuorum(damage && isUnusable ? null : copyAt(lastIndex, { memberId }), peers);
 }
 
 function assessRejoin(view: View): Assessment {
@@ -193,13 +216,14 @@ function assessRejoin(view: View): Assessment {
     return { objections, loses: [incomparable(name)], target };
   }
   const retained = retainedIndex(target, own);
-  const isForked = areForked(target, own);
+  // A member that was forced can be ahead of an idle cluster without having forked from it.
+  const isAhead = copiesAhead(target, [own]).length > 0;
   const isListed = target.members.some(({ id }) => id === own.memberId);
   // The commit index on disk is a lower bound, so any entry that the cluster lacks may be acknowledged.
   // A follower that only lags has no entry after `retained`.
   const lacksEntries =
-    isForked || retained < Math.min(own.lastIndex, isListed ? target.lastIndex : Infinity);
-  if (isForked || (lacksEntries && !isListed)) {
+    isAhead || retained < Math.min(own.lastIndex, isListed ? target.lastIndex : Infinity);
+  if (isAhead || (lacksEntries && !isListed)) {
     const text = `${name} may have the only copy of acknowledged writes that the running cluster lacks`;
     objections.push({ risk: 'lost-writes', text });
   }

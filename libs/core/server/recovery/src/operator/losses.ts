@@ -65,7 +65,9 @@ export function uncheckedMembers(
   checked: readonly MemberCopy[],
   { members }: Situation,
 ): string | undefined {
-  const names = members
+  // The cluster that serves may be another one, which does not list the peers of `choice`.
+  const isListed = members.some(({ id }) => id === choice.memberId);
+  const names = (isListed ? members : choice.members)
     .filter(({ id }) => ![choice, ...checked].some(({ memberId }) => memberId === id))
     .map(nameOf);
   if (names.length === 0) return undefined;
