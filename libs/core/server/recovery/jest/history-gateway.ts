@@ -1,0 +1,72 @@
+/** Connects a gateway's real `LinkPool` to the hosts of a generated history. */
+import { type Channel, NO_PROBE } from '@conclave/base';
+import { VirtualClock } from '@conclave/testkit';
+import { type Dial, type LinkOwner, LinkPool } from '../../../../gateway/src/members/link-pool.js';
+import type { ClusterHistory, HostWithData } from './cluster-history.js';
+import { frameOf } from './history-views.js';
+
+/** The interval of a member's reports. */
+export const TICK_MS = 250;
+
+export class HistoryGateway {
+  /** The hosts to which the router could send a write in the last tick. */
+  served: HostWithData[] = [];
+  /** How often the router has discarded its cache and ended its streams. */
+  changes = 0;
+  readonly #history: ClusterHistory;
+  readonly #clock = new VirtualClock(0);
+  readonly #polls = new Set<() => void>();
+  readonly #hosts = new Map<Channel, HostWithData>();
+
+  constructor(history: ClusterHistory, Pool = LinkPool) {
+    this.#history = history;
+    const links = new Map<number, HostWithData | undefined>();
+    const ports = { clock: this.#clock, probe: NO_PROBE, dial: this.#dial };
+    const seeds = history.initial.map(({ url }) => url);
+    void new Pool({ orphanMs: 10_000 }, ports, seeds, {
+      linkUp: ({ linkId, channel }) => void links.set(linkId, this.#hosts.get(channel)),
+      linkDown: (linkId) => void links.delete(linkId),
+      timelineChanged: () => {
+        this.changes++;
+        this.served = [];
+      },
+      memberReport: (linkId, { leaderId }) => {
+        const host = links.get(linkId);
+        if (leaderId !== 0n && host !== undefined) this.served.push(host);
+      },
+    });
+  }
+
+  tick(): void {
+    this.served = [];
+    this.#clock.run(TICK_MS);
+    for (const poll of Array.from(this.#polls)) poll();
+  }
+
+  readonly #dial: Dial = (url, owner) => {
+    let link: { owner: LinkOwner; process: number } | null = null;
+    let isClosed = false;
+    const poll = (): void => {
+      const host = isClosed ? undefined : this.#history.running.find((one) => one.url === url);
+      if (link !== null && link.process !== host?.process) {
+        link.owner.closed('closed');
+        link = null;
+      }
+      if (isClosed) this.#polls.delete(poll);
+      if (host === undefined) return;
+      if (link === null) {
+        if (![0n, host.disk.clusterId].includes(owner.clusterId()))
+          return owner.refused('other-cluster');
+        const result = owner.connected({ ...host.disk, name: host.name });
+        if (typeof result === 'string') return;
+        link = { owner: result, process: host.process };
+        const channel = {} as Channel;
+        this.#hosts.set(channel, host);
+        result.up(channel);
+      }
+      link.owner.members(frameOf(host));
+    };
+    this.#polls.add(poll);
+    return { close: () => void (isClosed = true) };
+  };
+}

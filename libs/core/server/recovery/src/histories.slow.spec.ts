@@ -1,0 +1,278 @@
+// Checks the three deciders against generated histories. `SEED` selects the first seed, and `RUNS` their number.
+import { Random } from '@conclave/base';
+import { START_FLAGS, testSeed } from '@conclave/testkit';
+import { RECOVERY_ACTIONS, type RecoveryAction, type Risk } from './formats/recovery-request.js';
+import { decideStart } from './member/decide.js';
+import type { Decision } from './member/plan.js';
+import { type DataCopy, copyAt, copyOfSummary } from './model/data-copy.js';
+import { type Lineage, isSameCluster, lineageOf, lostEntries } from './model/lineage.js';
+import { type Assessment, assessRecovery } from './operator/assess-recovery.js';
+import {
+  ClusterHistory,
+  type Disk,
+  type HostWithData,
+  commonLength,
+  hasEpochs,
+  lastEntry,
+} from '../jest/cluster-history.js';
+import { HistoryGateway, TICK_MS } from '../jest/history-gateway.js';
+import {
+  archiveCopyOf,
+  contentsOf,
+  memberCopyOf,
+  peerReplyOf,
+  summaryOf,
+  surveyAt,
+} from '../jest/history-views.js';
+
+const RUNS = Number(process.env['RUNS'] ?? 300);
+const STEPS = 12;
+/** Longer than all waits of a gateway in a row. */
+const SETTLED_TICKS = 35_000 / TICK_MS;
+
+/** Returns a description of the first violation in one history. */
+type Property = (history: ClusterHistory, random: Random) => string | undefined;
+
+function check(property: Property): void {
+  const first = testSeed(process.env);
+  const failures: string[] = [];
+  for (let seed = first; seed < first + RUNS; seed++) {
+    const random = new Random(seed);
+    const history = new ClusterHistory(random);
+    const violation = property(history, random);
+    if (violation) failures.push(`SEED=${seed}: ${violation}, after ${history.steps.join(', ')}`);
+  }
+  const shortest = failures.toSorted((a, b) => a.length - b.length).slice(0, 5);
+  expect({ count: failures.length, shortest }).toEqual({ count: 0, shortest: [] });
+}
+
+function afterEachStep(find: (history: ClusterHistory) => string | undefined): Property {
+  return (history, random) => {
+    for (let step = 0; step < STEPS; step++) {
+      history.step();
+      for (let ticks = 1 + random.below(30); ticks > 0; ticks--) history.tick();
+      const violation = find(history);
+      if (violation !== undefined) return violation;
+    }
+    return undefined;
+  };
+}
+
+function trueLineage(a: Disk, b: Disk): Lineage {
+  const [isBehind, isAhead] = [b, a].map(({ commitIndex }) => commonLength(a, b) < commitIndex);
+  if (isBehind) return isAhead ? 'fork' : 'ancestor';
+  return isAhead ? 'descendant' : 'equal';
+}
+
+const applied = (disk: Disk): Disk => ({ ...disk, log: disk.log.slice(0, disk.commitIndex) });
+
+function findWrongLineage({ withData, backup }: ClusterHistory): string | undefined {
+  const views: Record<string, (host: HostWithData) => [DataCopy, Disk]> = {
+    command: (host) => [memberCopyOf(host), host.disk],
+    gateway: ({ disk }) => [copyOfSummary(summaryOf(disk)), applied(disk)],
+    member: ({ disk }) => [copyAt(disk.commitIndex, {}), applied(disk)],
+  };
+  for (const [decider, view] of Object.entries(views)) {
+    const seen = withData.map(view);
+    if (decider === 'command' && backup !== null)
+      seen.push([archiveCopyOf(backup), applied(backup)]);
+    for (const [[a, diskA], [b, diskB]] of seen.flatMap((x) => seen.map((y) => [x, y] as const))) {
+      const [found, truth] = [lineageOf(a, b), trueLineage(diskA, diskB)];
+      if (found !== 'unknown' && found !== truth)
+        return `the ${decider} finds ${found}, not ${truth}`;
+      const shared = commonLength(diskA, diskB);
+      const sharesEpoch = hasEpochs({ ...diskA, log: diskA.log.slice(0, shared) });
+      if (a.type === 'summary' && isSameCluster(a, b) === (sharesEpoch ? 'no' : 'yes'))
+        return `the ${decider} mistakes the cluster`;
+      const lost = lostEntries(a, b);
+      const first = typeof lost === 'object' ? lost.first : lost === 'none' ? Infinity : 0;
+      if (
+        found !== 'unknown' &&
+        hasEpochs(diskA) &&
+        hasEpochs(diskB) &&
+        shared < diskB.log.length &&
+        first > shared + 1
+      )
+        return `the ${decider} overlooks the loss of entry ${shared + 1}`;
+    }
+  }
+  return undefined;
+}
+
+function assess(history: ClusterHistory, host: HostWithData, action: RecoveryAction): Assessment {
+  const point = history.backup && archiveCopyOf(history.backup);
+  return assessRecovery({
+    action,
+    survey: surveyAt(history, host),
+    name: host.name,
+    peerURLs: [host.url],
+    own: memberCopyOf(host),
+    source: { isLatest: true, point, isRepeated: false },
+  });
+}
+
+function startWith(
+  { running }: ClusterHistory,
+  { name, url, disk }: HostWithData,
+  action: RecoveryAction,
+  accepted: readonly Risk[],
+): Decision {
+  const remains = contentsOf(disk);
+  const data = {
+    incarnation: disk.incarnation,
+    last: { index: remains.lastIndex, term: remains.lastTerm },
+  };
+  const options = { members: [], revisionGap: 'on', skipEntry: '', point: null } as const;
+  return decideStart({
+    flags: { ...START_FLAGS, name, advertisePeerURLs: [url], initialCluster: [] },
+    request: { action, name, peerURLs: [url], createdMs: 0, data, accepted, ...options },
+    data: { type: 'member', identity: disk, mixed: null },
+    remains,
+    peers: running.map(peerReplyOf),
+    twins: [],
+    listed: [],
+    joinRecord: null,
+    forceRecord: null,
+    elapsedMs: 0,
+    listenedMs: Infinity,
+    namedClusters: [],
+    survivors: [],
+    namesakeAbsentMs: 0,
+    hasApplied: false,
+  });
+}
+
+/** Reports whether `kept` lacks an acknowledged entry of `discarded`. */
+function losesWrites({ acknowledged }: ClusterHistory, kept: Disk, discarded: Disk): boolean {
+  return discarded.log
+    .slice(commonLength(kept, discarded))
+    .some((entry) => acknowledged.has(entry));
+}
+
+/** Reports whether `disk` lists the member of `host` at that host's address. */
+function isListed(host: HostWithData, disk: Disk): boolean {
+  const member = lastEntry(disk).members.find(({ id }) => id === host.disk.memberId);
+  return member?.peerURLs.includes(host.url) === true;
+}
+
+function findBrokenStep(history: ClusterHistory): string | undefined {
+  const { withData, running } = history;
+  // A real member does not start on the disk of another one (`checkOwner` and `checkTwins`).
+  if (!running.every((host) => isListed(host, host.disk))) return undefined;
+  for (const host of withData.filter(({ process }) => process === 0)) {
+    for (const action of RECOVERY_ACTIONS) {
+      const { objections, loses, warning, target } = assess(history, host, action);
+      // The survey omits the peers of this member, so only its start can check them.
+      if (objections.some(({ risk }) => risk === 'other-cluster')) continue;
+      const step = `${action} on ${host.name}`;
+      const plan = startWith(
+        history,
+        host,
+        action,
+        objections.map(({ risk }) => risk),
+      );
+      if (plan.type !== 'prepare' || plan.step === 'drop')
+        return `${step} is not carried out: ${'reason' in plan ? plan.reason : plan.fact}`;
+      const joined = running.find(({ name }) => name === target?.name);
+      const peers = withData.filter(
+        (one) =>
+          one.disk.clusterId === host.disk.clusterId &&
+          (one.process !== 0 || isListed(one, host.disk)),
+      );
+      const pairs: (readonly [Disk, Disk])[] =
+        action === 'continue'
+          ? peers.map(({ disk }) => [host.disk, disk])
+          : joined
+            ? [[joined.disk, host.disk]]
+            : [];
+      // Without epochs, the command must assume that Raft's rules have held.
+      const isLossy = pairs.some(
+        ([a, b]) => hasEpochs(a) && hasEpochs(b) && losesWrites(history, a, b),
+      );
+      if (isLossy && loses.length === 0 && !warning) return `${step} states no loss`;
+    }
+  }
+  return undefined;
+}
+
+/** Reports whether the cluster of `leader` continues `served`, with its members at their addresses. */
+function continues({ running }: ClusterHistory, leader: HostWithData, served: Disk): boolean {
+  const group = running.filter((host) => host.leader === leader);
+  return (
+    commonLength(leader.disk, served) >= served.commitIndex &&
+    group.every((host) => isListed(host, served))
+  );
+}
+
+const findAbandonedCluster: Property = (history, random) => {
+  const gateway = new HistoryGateway(history);
+  let served: Disk | null = null;
+  for (let step = 0; step < STEPS; step++) {
+    const ticks = random.pick([1, 4, SETTLED_TICKS]);
+    for (let tick = 0; tick < ticks; tick++) {
+      history.tick();
+      gateway.tick();
+      served = gateway.served.at(-1)?.leader?.disk ?? served;
+    }
+    const [leader, ...others] = history.leaders;
+    const isIdle = ticks === SETTLED_TICKS && gateway.served.length === 0;
+    if (isIdle && leader && others.length === 0 && served && continues(history, leader, served))
+      return `the gateway no longer serves ${leader.name}`;
+    history.step();
+  }
+  return undefined;
+};
+
+const findMixedTimelines: Property = (history, random) => {
+  const gateway = new HistoryGateway(history);
+  let newest: { disk: Disk; changes: number } | null = null;
+  for (let step = 0; step < STEPS; step++) {
+    for (let ticks = random.pick([1, 4, 50]); ticks > 0; ticks--) {
+      history.tick();
+      gateway.tick();
+      const { changes } = gateway;
+      for (const { name, disk } of gateway.served) {
+        const before: Disk = newest?.changes === changes ? newest.disk : disk;
+        if (hasEpochs(applied(before)) && trueLineage(before, disk) === 'fork')
+          return `the gateway serves ${name} with the cache of another timeline`;
+        newest = { disk: disk.commitIndex >= before.commitIndex ? disk : before, changes };
+      }
+    }
+    history.step();
+  }
+  return undefined;
+};
+
+/** Serving nothing would satisfy the other properties. */
+function findIgnoredCluster(actions: readonly string[]): Property {
+  return (history) => {
+    const gateway = new HistoryGateway(history);
+    for (let step = 0; step < 4; step++) {
+      for (let tick = 0; tick < SETTLED_TICKS; tick++) {
+        history.tick();
+        gateway.tick();
+      }
+      if (history.leaders.length > 0 && gateway.served.length === 0)
+        return 'the gateway serves nothing';
+      history.step(actions);
+    }
+    return undefined;
+  };
+}
+
+test('the member, the command and the gateway find the true lineage, or report it as unknown', () =>
+  check(afterEachStep(findWrongLineage)));
+
+test('a prepared step is carried out if nothing has changed, and states its loss', () =>
+  check(afterEachStep(findBrokenStep)));
+
+test('a gateway that has begun to serve the only cluster keeps serving it', () =>
+  check(findAbandonedCluster));
+
+test('a gateway discards its cache before it serves another timeline', () =>
+  check(findMixedTimelines));
+
+test.each([[['wipe all', 'start all']], [['back up', 'restore']]])(
+  'a gateway follows %j',
+  (actions) => check(findIgnoredCluster(actions)),
+);
