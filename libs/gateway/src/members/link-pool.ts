@@ -413,7 +413,7 @@ export class LinkPool {
             'member-id': id,
             url,
             advice:
-              'no action is needed if the gateway then logs that the cluster has continued; otherwise ' +
+              'if the gateway then logs that the cluster has continued, it needs no restart, but some clients do; otherwise ' +
               'run `conclavectl doctor`; to serve that timeline and lose the later writes, restart the gateway',
           });
           // A clone has the ID of the real member, which must be able to connect.

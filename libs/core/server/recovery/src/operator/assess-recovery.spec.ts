@@ -294,3 +294,12 @@ test('continue is refused if the start would count a quorum that the copies do n
   const own = stopped(20, { members: learners });
   expect(risksOf('continue', own, [copyOf(2, 20, { members: learners })])).toEqual([]);
 });
+
+test('a repeated restore states what the command does, and promises nothing about the data', () => {
+  const own = stopped(20, { isUnusable: true });
+  const source = { isLatest: true, point: null, isRepeated: true };
+  const context = { survey: surveyOf([own]), own, name: 'm1', peerURLs: [], source };
+  expect(assessRecovery({ action: 'restore', ...context }).objections[0]?.text).toBe(
+    'the data of m1 was already restored from this point, so this command discards nothing',
+  );
+});
