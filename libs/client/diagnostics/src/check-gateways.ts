@@ -10,6 +10,7 @@ export function checkEntryPoints(facts: ClusterFacts): readonly Finding[] {
   return [
     ...checkGateways(facts),
     ...checkGatewayTimelines(facts),
+    ...checkGatewayClusters(facts),
     ...checkGatewayCount(facts),
     ...checkPlaintext(facts),
   ];
@@ -57,6 +58,19 @@ function checkGatewayTimelines({ members }: ClusterFacts): Finding[] {
         'otherwise, stop the members, and restore their data directories or a backup',
     },
   ];
+}
+
+/** The members cannot report this, because the cluster itself may be the wrong one. */
+function checkGatewayClusters(facts: ClusterFacts): Finding[] {
+  return serversOf(facts)
+    .filter(({ metrics }) => metrics?.value('conclave_router_cluster_unconfirmed') === 1)
+    .map(({ name }) => ({
+      level: 'warning',
+      code: 'gateway-unconfirmed',
+      what: `${name} serves a cluster that lacks most of its endpoints`,
+      why: 'an unrelated cluster may have taken the address of a retired member, and would then receive the writes of its clients',
+      cure: 'check that the members above are the intended ones. Then start the missing members, or restart the gateway with only the current members in --endpoints',
+    }));
 }
 
 /** This is only a note, because no member records for how long a single gateway has been absent. */

@@ -187,6 +187,7 @@ export const CODES = [
   'accepts-plaintext',
   'gateway-forked',
   'gateway-tls',
+  'gateway-unconfirmed',
   'gateways-gone',
   'gateways-missing',
 ] as const;

@@ -9,6 +9,7 @@ import {
   type MemberFacts,
 } from './facts.js';
 import { describeInterruptions, describeWriteOutage, diagnoseCluster } from './findings.js';
+import { MetricsText } from './metrics-text.js';
 import { DAY_MS, type MemberOverrides, NOW_MS, clusterOf, memberOf } from './testing/members.js';
 
 function diagnose(
@@ -383,6 +384,15 @@ test.each([
   expect(findings.map(({ level, what }) => `${level} ${what.split(' because')[0]}`)).toEqual(
     expected,
   );
+});
+
+test.each([
+  [1, ['gateway-unconfirmed']],
+  [0, []],
+])('a gateway whose cluster is unconfirmed: %i', (value, expected) => {
+  const metrics = new MetricsText(`conclave_router_cluster_unconfirmed ${value}`);
+  const gateways = [{ url: 'http://g:2379', metrics }];
+  expect(codesOf(diagnose(three(), { gateways }))).toEqual(expected);
 });
 
 test("reports a gateway's certificates once, although every member does", () => {

@@ -20,6 +20,7 @@ let clock: SeededClock;
 let running: Map<string, Cluster & { urls: string }>;
 let served: Set<string>;
 let log: string[];
+let isUnconfirmed: boolean;
 const enforced = new Set<string>();
 
 beforeEach(() => {
@@ -83,7 +84,11 @@ const dial: Dial = (url, owner) => {
 };
 
 function startGateway(seeds: string): LinkPool {
-  const probe = { ...NO_PROBE, log: (...line: unknown[]) => void log.push(JSON.stringify(line)) };
+  const probe = {
+    ...NO_PROBE,
+    log: (...line: unknown[]) => void log.push(JSON.stringify(line)),
+    gauge: (_name: string, value: number) => void (isUnconfirmed = value === 1),
+  };
   const revoked: RevocationPort = {
     add: ({ serials }) => serials.forEach((serial) => enforced.add(serial)),
     reset: () => enforced.clear(),
@@ -156,6 +161,22 @@ describe('a starting gateway', () => {
     start(STAGING, reused);
     clock.run(1_000);
     expect(servedDuring(60_000)).toBe('production');
+  });
+
+  test('reports a cluster that lacks most endpoints until they confirm it', () => {
+    start(PRODUCTION, 'ade');
+    startGateway('abc');
+    clock.run(7_200_000);
+    expect(isUnconfirmed).toBe(true);
+    start(PRODUCTION, 'abe');
+    clock.run(1_000);
+    expect(isUnconfirmed).toBe(false);
+  });
+
+  test('does not report a cluster whose other members are only down', () => {
+    start(PRODUCTION, 'abc', 'a');
+    startGateway('abc');
+    expect([servedDuring(60_000), isUnconfirmed]).toEqual(['production', false]);
   });
 
   test('serves only the cluster of its discovery token', () => {

@@ -134,6 +134,8 @@ export class LinkPool {
   readonly #held = new Map<PeerEndpoint, HeldLink>();
   #loggedResponders = '';
   #provisionalUntilMs = -Infinity;
+  /** The cluster was chosen provisionally, and most seeds have not confirmed it since. */
+  #isUnconfirmed = false;
   /** A provisional choice was contradicted. The next one is made once all streams have ended. */
   #isWithdrawn = false;
   /** When the last link ended. Only meaningful while there are no links. */
@@ -286,7 +288,8 @@ export class LinkPool {
     if (this.#clusterId !== 0n) this.#forgetCluster(urls);
     this.#clusterId = chosen[0].clusterId;
     this.#provisionalUntilMs = -Infinity;
-    if (isFirst && isProvisional(facts, chosen)) {
+    this.#setUnconfirmed(isFirst && isProvisional(facts, chosen));
+    if (this.#isUnconfirmed) {
       this.#provisionalUntilMs = this.#ports.clock.monotonicMs() + PROVISIONAL_MS;
       this.#ports.probe.log('warn', 'serving a cluster that lacks most of the endpoints', {
         'cluster-id': hexId(this.#clusterId),
@@ -294,6 +297,21 @@ export class LinkPool {
       });
     }
     this.#endHolding(urls);
+  }
+
+  #setUnconfirmed(isUnconfirmed: boolean): void {
+    this.#isUnconfirmed = isUnconfirmed;
+    this.#ports.probe.gauge('conclave_router_cluster_unconfirmed', Number(isUnconfirmed));
+  }
+
+  /** A seed confirms the cluster if it has led to one of its members, or is listed by one. */
+  #confirmChoice(): void {
+    const own = [...this.#endpoints.values()].filter(
+      (endpoint) => endpoint.memberId !== 0n || this.#ownerOf(endpoint) !== 0n,
+    );
+    const urls = own.map(({ url }) => url);
+    if (this.#publishedId === this.#clusterId || coversMost(urls, this.#seeds))
+      this.#setUnconfirmed(false);
   }
 
   /** Returns the listed member that the endpoint belongs to, or 0n. */
@@ -433,6 +451,7 @@ export class LinkPool {
         const isCurrent = this.#isCurrentList(linkId, frame);
         if (isCurrent) this.#applyList(frame);
         else this.#dropUnlisted();
+        if (this.#isUnconfirmed) this.#confirmChoice();
         const members = isCurrent ? frame.members : [];
         const isExcluded = this.#lacksAuthentication(frame);
         // A member with a leader is about to catch up.
