@@ -222,6 +222,7 @@ export class Gateway {
       probe: this.#telemetry,
       nowMs: () => performance.now(),
       name: `${name} ${randomBytes(4).toString('hex')}`,
+      served: () => this.#core.links.timeline,
     });
   }
 

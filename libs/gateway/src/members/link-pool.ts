@@ -21,7 +21,13 @@ import {
   coversMost,
   isProvisional,
 } from '@conclave/recovery';
-import type { HelloResponse, MembersFrame, RefusalCode, Revocations } from '@conclave/wire';
+import type {
+  HelloResponse,
+  MembersFrame,
+  RefusalCode,
+  Revocations,
+  TimelineSummary,
+} from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import type { Router } from '../router.js';
 
@@ -158,6 +164,11 @@ export class LinkPool {
 
   get size(): number {
     return this.#linked.size;
+  }
+
+  /** The served timeline, as of the latest report. */
+  get timeline(): TimelineSummary | null {
+    return this.#timeline.summary;
   }
 
   /** Delays the first choice of a cluster briefly, until `suggest` is called. */

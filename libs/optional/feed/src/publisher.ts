@@ -10,6 +10,7 @@ import {
   type Probe,
   prefixEnd,
 } from '@conclave/base';
+import type { TimelineSummary } from '@conclave/wire';
 import { FeedError, asFeedError } from './feed-status.js';
 import type { FeedStore } from './feed-store.js';
 import type { FeedItem, FeedMessage } from './message.js';
@@ -35,6 +36,7 @@ import {
   recordOf,
   siteOf,
   siteOfMessage,
+  sourceOf,
 } from './stream-ownership.js';
 
 export interface FeedPorts {
@@ -45,6 +47,8 @@ export interface FeedPorts {
   /** Identifies this process in the claim and to NATS. */
   readonly name: string;
   readonly timeline?: FeedTimeline;
+  /** On a gateway, the timeline that it serves. */
+  readonly served?: () => TimelineSummary | null;
   /**
    * On a member, the revision that it has applied, or null without a leader. The feed rests while that
    * does not change.
@@ -132,6 +136,7 @@ export class Publisher {
       ...membership,
       record,
       timeline,
+      served: this.#ports.served?.(),
       stream,
       servers,
       formerPeerUrl: this.#ports.formerPeerUrl,
@@ -139,7 +144,7 @@ export class Publisher {
   }
 
   async #start(): Promise<void> {
-    const { nats, store, probe, timeline, idSuffix } = this.#ports;
+    const { nats, store, probe, timeline, served, idSuffix } = this.#ports;
     const facts = await this.#readOwnership();
     checkRecord(facts);
     if (await this.#hasOtherPublisher()) {
@@ -162,7 +167,7 @@ export class Publisher {
       prefix: this.#options.prefix,
       payloadBytesMax: stream.payloadBytesMax,
       digest: digestOf,
-      source: () => `${this.#site}/${timeline?.position() ?? ''}`,
+      source: () => sourceOf(this.#site, timeline, served?.()),
       // A stream with an age limit must never lose its last message.
       markIntervalMs: Math.min(FEED_LIMITS.markIntervalMs, stream.maxAgeMs / 3 || Infinity),
       marksWhenIdle: stream.maxAgeMs > 0,

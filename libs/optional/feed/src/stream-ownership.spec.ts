@@ -1,11 +1,15 @@
+import type { TimelineSummary } from '@conclave/wire';
+import { Header } from './message.js';
 import type { LastMessage } from './nats-stream.js';
 import {
   OTHER_OWNER,
   type OwnershipFacts,
   checkLastMessage,
   checkRecord,
+  continuityOf,
   recordOf,
   siteOf,
+  sourceOf,
 } from './stream-ownership.js';
 
 const member = (id: bigint, name: string, host: string) => ({
@@ -55,4 +59,29 @@ test.each<[string, string, Partial<OwnershipFacts>]>([
     expect(error).toMatchObject({ code: 'foreign' });
   }
   expect(allowed).toBe(expected);
+});
+
+describe('a gateway that finds a mark as the last message', () => {
+  const summary = (appliedIndex: number, ...starts: [number, number][]): TimelineSummary => ({
+    origin: starts[0]?.[1] ?? 0,
+    appliedIndex,
+    epochs: starts.map(([index, id]) => ({ index, id })),
+  });
+  const SOURCE = sourceOf('site', undefined, summary(30, [4, 1], [10, 2]));
+
+  test.each([
+    ['a restore', summary(9, [4, 7]), SOURCE, 'forked'],
+    ['a reverted disk', summary(90, [4, 1], [10, 2], [21, 3]), SOURCE, 'forked'],
+    ['a restart', summary(90, [4, 1], [10, 2], [35, 3]), SOURCE, 'unverified'],
+    ['the report of a member that lags', summary(8, [4, 1]), SOURCE, 'unverified'],
+    ['an upgrade of the gateway', summary(9, [4, 7]), 'site/', 'unverified'],
+  ])('after %s', async (_name, served, source, expected) => {
+    const last = { ...LAST, header: (name: string) => (name === Header.SOURCE ? source : '') };
+    const store = { get: () => Promise.resolve(null) };
+    expect(await continuityOf({ ...ORIGINAL, served }, last, store, 50)).toBe(expected);
+  });
+
+  test('leaves the part of the header empty that members take as proof', () => {
+    expect(SOURCE.split('/').slice(0, 2)).toEqual(['site', '']);
+  });
 });

@@ -4,6 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import { type OwnerMember, isCopyOf, ownerRecord } from '@conclave/base';
+import { areForked, copyOfSummary } from '@conclave/recovery';
+import type { TimelineSummary } from '@conclave/wire';
 import { FeedError } from './feed-status.js';
 import { type FeedStore, isCompacted } from './feed-store.js';
 import { Header } from './message.js';
@@ -32,6 +34,7 @@ export interface OwnershipFacts {
   /** Null if this data has never published to the stream, or only with an earlier release. */
   readonly record: string | null;
   readonly timeline: FeedTimeline | undefined;
+  readonly served?: TimelineSummary | null | undefined;
   /** The URL that this member's flags stood for before 0.4.0, which a restore replaces with a derived one. */
   readonly formerPeerUrl?: string | undefined;
 }
@@ -55,6 +58,28 @@ export function recordOf({ members, servers }: OwnershipFacts): string {
 export function siteOf(members: readonly OwnerMember[]): string {
   const urls = members.flatMap(({ peerURLs }) => peerURLs).sort();
   return createHash('sha256').update(urls.join()).digest('hex').slice(0, 12);
+}
+
+/**
+ * Returns the source header. A gateway's position comes from a periodic report, and may precede the message.
+ * It can therefore prove a fork but not its absence, and has its own part, which members ignore.
+ */
+export function sourceOf(
+  site: string,
+  timeline: FeedTimeline | undefined,
+  served: TimelineSummary | null | undefined,
+): string {
+  const epoch = served?.epochs.at(-1);
+  if (!served || epoch === undefined) return `${site}/${timeline?.position() ?? ''}`;
+  return `${site}//${[served.origin, served.appliedIndex, epoch.index, epoch.id].join('.')}`;
+}
+
+function hasForkedFrom(served: TimelineSummary, source: string): boolean {
+  const numbers = /\/\/(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(source)?.slice(1).map(Number);
+  if (numbers === undefined) return false;
+  const [origin = 0, appliedIndex = 0, index = 0, id = 0] = numbers;
+  const published = copyOfSummary({ origin, appliedIndex, epochs: [{ index, id }] });
+  return areForked(published, copyOfSummary(served));
 }
 
 /** Empty if a release before 0.3.0 wrote the message. */
@@ -95,13 +120,14 @@ export function checkLastMessage(facts: OwnershipFacts, last: LastMessage): void
 
 /** `storeRevision` must be read linearizably, and after `last`. */
 export async function continuityOf(
-  { cluster, timeline }: OwnershipFacts,
+  { cluster, timeline, served }: OwnershipFacts,
   { position, header, payload }: LastMessage,
   store: Pick<FeedStore, 'get'>,
   storeRevision: number,
 ): Promise<Continuity> {
   const { type, revision } = position;
   if (position.cluster !== cluster || revision > storeRevision) return 'forked';
+  if (served && hasForkedFrom(served, header(Header.SOURCE))) return 'forked';
   const isKnown = timeline?.contains(header(Header.SOURCE).split('/')[1] ?? '') ?? null;
   if (isKnown !== null) return isKnown ? 'continues' : 'forked';
   const key = unescapeKey(header(Header.KEY));

@@ -38,6 +38,10 @@ export class ServedTimeline {
   /** For each link to a member whose timeline is unknown, since when it has had the only leader. */
   readonly #unknownSinceMs = new Map<number, number>();
 
+  get summary(): TimelineSummary | null {
+    return this.#summary;
+  }
+
   get recoveryStamp(): number {
     return this.#recoveryStamp;
   }
