@@ -64,7 +64,12 @@ export {
   storedDecision,
 } from './member/decide-auto-join.js';
 export { runningCluster } from './member/decide-first-start.js';
-export { FORCE_RECORD, FORCE_WAIT_MS, forceOutcome } from './member/decide-force.js';
+export {
+  FORCE_RECORD,
+  FORCE_WAIT_MS,
+  entryToSkipAgain,
+  forceOutcome,
+} from './member/decide-force.js';
 export { withRequest } from './member/decide-request.js';
 export { createdWith, joinedClusterCreatedWith, restoreFlags } from './member/decide-restore.js';
 export { decideStart, problemOf } from './member/decide.js';

@@ -180,6 +180,17 @@ describe('continue with --unsafe-skip-entry', () => {
     expect([keysAt(1), keysAt(2)]).toEqual([1, 1]);
   });
 
+  it('is not needed again after a crash before the member serves', () => {
+    startWithSlowFlush();
+    cluster.crash(1);
+    expect(started(1)).toBe('continue');
+    untilServing();
+    expect(keysAt(1)).toBe(1);
+    start(2);
+    cluster.untilVoting(1, 2);
+    expect(keysAt(2)).toBe(1);
+  });
+
   it('can be repeated after a crash before the member serves', () => {
     startWithSlowFlush();
     prepare(1, 'continue', { skipEntry });

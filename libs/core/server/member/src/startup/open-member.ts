@@ -200,7 +200,7 @@ function reopen(
 }
 
 /** Returns the reason why the entry cannot be skipped, or null. */
-function checkSkippedEntry(log: DurableLog, id: string, probe: Probe): string | null {
+export function checkSkippedEntry(log: DurableLog, id: string, probe: Probe): string | null {
   const index = Number.parseInt(id, 10);
   if (index <= log.cut.index) {
     return 'the entry is no longer in the log; if it was skipped, remove this flag and --force-new-cluster, or run `conclavectl recover cancel`';

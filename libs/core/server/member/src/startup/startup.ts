@@ -26,6 +26,7 @@ import {
   consent,
   decideStart,
   describeReply,
+  entryToSkipAgain,
   flagsDigest,
   forceOutcome,
   isUnknown,
@@ -45,7 +46,7 @@ import { WaitLog } from '../join/wait-log.js';
 import { JOINING_LOG, newClusterLog } from './initial-log.js';
 import { moveMember } from './move-member.js';
 import { Observer } from './observer.js';
-import type { OpenedMember } from './open-member.js';
+import { type OpenedMember, checkSkippedEntry } from './open-member.js';
 import type { Done, StartupPorts } from './ports.js';
 import { becomeSoleVoter, type ForceOptions, soleVoterEntries } from './sole-voter.js';
 import { StepFailure, type Steps, perform, runSteps } from './steps.js';
@@ -343,10 +344,15 @@ export class Startup {
       if (type === 'copy')
         yield* perform((done) => moveMember(opened, this.#flags.advertisePeerURLs, done));
       if (this.#hasForceFlag) this.#recordForce('done');
+      const { skipEntry: skippedEntry } = this.#flags;
+      if (skippedEntry !== '')
+        writeJoinRecord(disk.joinRecord, { ...record, isCopy, skippedEntry });
     }
     if (!this.#hasForceFlag && observer.facts.forceRecord !== null) disk.forceRecord.write(null);
     if (observer.joinRecord?.unusable) markUnusable(disk.joinRecord, null);
-    return opened;
+    const entry = entryToSkipAgain(observer.facts, observer.contents);
+    if (entry === undefined || checkSkippedEntry(opened.log, entry, probe) !== null) return opened;
+    return { ...opened, skippedIndex: Number.parseInt(entry, 10) };
   }
 
   *#create(plan: Plan, member: NewMember, restorePoint: string | null): Steps<StartedMember> {

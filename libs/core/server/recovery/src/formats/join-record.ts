@@ -59,6 +59,8 @@ export interface JoinRecord {
   readonly isCopy?: boolean | undefined;
   /** The `--name` under which another member has run while this one waited. See `Namesake`. */
   readonly duplicateName?: string | undefined;
+  /** The `--unsafe-skip-entry` with which this data was last forced. See `entryToSkipAgain`. */
+  readonly skippedEntry?: string | undefined;
   readonly unusable: UnusableData | null;
 }
 
@@ -72,6 +74,7 @@ const SCHEMA = object<JoinRecord>({
   isSuccessor: optional(flag),
   isCopy: optional(flag),
   duplicateName: optional(text),
+  skippedEntry: optional(text),
   unusable: nullable(
     object<Omit<UnusableData, 'code'>>({
       cause: oneOf('corrupt', 'rolled-back', 'removed'),

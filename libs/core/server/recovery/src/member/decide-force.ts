@@ -42,6 +42,18 @@ export function forceOutcome({ flags, forceRecord }: StartFacts): 'done' | 'refu
   return outcome === 'done' ? 'done' : 'refused';
 }
 
+/**
+ * Returns the entry that an earlier start has skipped, which a crash may have left in the log (ADR 22). The
+ * member admits no other until the entry is cut, so data that lists one is from before or after the skip.
+ */
+export function entryToSkipAgain(
+  { flags, joinRecord }: Pick<StartFacts, 'flags' | 'joinRecord'>,
+  contents: Contents | undefined,
+): string | undefined {
+  const isAlone = contents?.members.length === 1;
+  return flags.skipEntry === '' && isAlone ? joinRecord?.skippedEntry : undefined;
+}
+
 /** Returns null unless the flags describe a copy that shares nothing with the original cluster. */
 export function decideCopy(
   facts: StartFacts,

@@ -5,6 +5,7 @@ import { type UnusableData, newJoinRecord } from '../formats/join-record.js';
 import type { RecoveryRequest } from '../formats/recovery-request.js';
 import type { Contents } from './contents.js';
 import { flagsDigest } from './decide-auto-join.js';
+import { entryToSkipAgain } from './decide-force.js';
 import { joinedClusterCreatedWith } from './decide-restore.js';
 import { decideStart } from './decide.js';
 import type { MixedData, PeerReport, StartFacts, StartFlags } from './facts.js';
@@ -829,4 +830,16 @@ describe('--auto-join', () => {
       ],
     ]);
   });
+});
+
+test.each([
+  ['is the only member', 1, '', '7-0000abcd'],
+  ['lists other members, as after an older copy was written back', 3, '', undefined],
+  ['is to skip another entry', 1, '9-0000abcd', undefined],
+])('a member that has skipped an entry, and %s', (_name, count, skipEntry, expected) => {
+  const self = { name: 'm1', advertisePeerURLs: [], initialCluster: [] };
+  const flags = { ...START_FLAGS, ...self, skipEntry };
+  const joinRecord = { ...newJoinRecord(0n), skippedEntry: '7-0000abcd' };
+  const contents = { ...CONTENTS, members: CONTENTS.members.slice(0, count) };
+  expect(entryToSkipAgain({ flags, joinRecord }, contents)).toBe(expected);
 });
