@@ -427,24 +427,22 @@ export class LinkPool {
     let wasExcluded = false;
     let isParked = false;
     let isCleared = false;
+    // A member sends its list only after a change, which may be before the gateway follows its timeline.
+    let unusedList: MembersFrame['members'] = [];
     let priorities: MembersFrame['priorities'];
     let revocations: MembersFrame['revocations'];
     return {
       up: (channel) => this.#router.linkUp({ linkId, memberId, channel }),
-      members: (frame) => {
+      members: (received) => {
         if (isParked) return true;
+        const frame = received.members.length > 0 ? received : { ...received, members: unusedList };
+        unusedList = frame.members;
         priorities = frame.priorities ?? priorities;
         revocations = frame.revocations ?? revocations;
         const isServed = this.#isServed(linkId, endpoint, frame, incarnation);
         if (isServed === 'unknown') return true;
         if (wasServed && !isServed) {
-          probe.log('error', 'ignoring a member on another timeline', {
-            'member-id': id,
-            url,
-            advice:
-              'if the gateway then logs that the cluster has continued, it needs no restart, but some clients do; otherwise ' +
-              'run `conclavectl doctor`; to serve that timeline and lose the later writes, restart the gateway',
-          });
+          this.#logIgnored(id, url);
           // A clone has the ID of the real member, which must be able to connect.
           this.#release(memberId, linkId);
         }
@@ -456,6 +454,7 @@ export class LinkPool {
         }
         wasServed = isServed;
         if (!isServed) return false;
+        unusedList = [];
         if (revocations !== undefined) revoked?.add(revocations);
         revocations = undefined;
         this.#linked.set(memberId, linkId);
@@ -487,6 +486,16 @@ export class LinkPool {
         this.#release(memberId, linkId);
       },
     };
+  }
+
+  #logIgnored(id: string, url: string): void {
+    this.#ports.probe.log('error', 'ignoring a member on another timeline', {
+      'member-id': id,
+      url,
+      advice:
+        'if the gateway then logs that the cluster has continued, it needs no restart, but some clients do; otherwise ' +
+        'run `conclavectl doctor`; to serve that timeline and lose the later writes, restart the gateway',
+    });
   }
 
   #isServed(

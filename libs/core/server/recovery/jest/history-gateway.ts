@@ -18,12 +18,12 @@ export class HistoryGateway {
   readonly #polls = new Set<() => void>();
   readonly #hosts = new Map<Channel, HostWithData>();
 
-  constructor(history: ClusterHistory, Pool = LinkPool) {
+  constructor(history: ClusterHistory) {
     this.#history = history;
     const links = new Map<number, HostWithData | undefined>();
     const ports = { clock: this.#clock, probe: NO_PROBE, dial: this.#dial };
     const seeds = history.initial.map(({ url }) => url);
-    void new Pool({ orphanMs: 10_000 }, ports, seeds, {
+    void new LinkPool({ orphanMs: 10_000 }, ports, seeds, {
       linkUp: ({ linkId, channel }) => void links.set(linkId, this.#hosts.get(channel)),
       linkDown: (linkId) => void links.delete(linkId),
       timelineChanged: () => {
@@ -46,6 +46,7 @@ export class HistoryGateway {
   readonly #dial: Dial = (url, owner) => {
     let link: { owner: LinkOwner; process: number } | null = null;
     let isClosed = false;
+    let reported = '';
     const poll = (): void => {
       const host = isClosed ? undefined : this.#history.running.find((one) => one.url === url);
       if (link !== null && link.process !== host?.process) {
@@ -60,11 +61,16 @@ export class HistoryGateway {
         const result = owner.connected({ ...host.disk, name: host.name });
         if (typeof result === 'string') return;
         link = { owner: result, process: host.process };
+        reported = '';
         const channel = {} as Channel;
         this.#hosts.set(channel, host);
         result.up(channel);
       }
-      link.owner.members(frameOf(host));
+      // A heartbeat omits the member list.
+      const frame = frameOf(host);
+      const state = [host.process, frame.leaderId, ...frame.members.map(({ id }) => id)].join();
+      link.owner.members(state === reported ? { ...frame, members: [] } : frame);
+      reported = state;
     };
     this.#polls.add(poll);
     return { close: () => void (isClosed = true) };
