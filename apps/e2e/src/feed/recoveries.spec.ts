@@ -81,6 +81,32 @@ exhaustiveOnly(test).each<[string, Recovery, number]>([
   },
 );
 
+exhaustiveOnly(test)(
+  'a gateway reports a restore although the last message matches it',
+  async () => {
+    await FeedSetup.run(await NatsServer.start(), { gateways: 1 }, async (setup) => {
+      const { nats, member } = setup;
+      await caughtUp(nats, setup.client());
+      const recover = await fromSnapshot('--revision-gap=off')(setup);
+      const lost = await setup.put('lost');
+      await setup.put('deleted');
+      await caughtUp(nats, setup.client());
+      await conclavectl('del', 'deleted', `--endpoints=${member.clientUrl}`);
+      await until(
+        'the deletion is published',
+        async () => !(await nats.replay()).keys.has('deleted'),
+      );
+      await member.process.stop();
+      await nats.kill();
+      await recover();
+      for (let i = 0; i < 20; i++) await setup.put(`new/${i}`);
+      await nats.start();
+      const { gaps } = await caughtUp(nats, setup.client());
+      expect(gaps.some(({ from, to }) => from <= lost && to >= lost)).toBe(true);
+    });
+  },
+);
+
 test('a staging copy neither uses nor creates the stream, even while its original is down', async () => {
   await FeedSetup.run(await NatsServer.start(), {}, async (setup) => {
     const { nats, member } = setup;
