@@ -272,7 +272,10 @@ function assessRestore(view: View): Assessment {
     objections.push({ risk: 'live-quorum', text, isNeedless });
   }
   if (point === null) return { objections, loses: [] };
-  objections.push(...otherCluster('the backup', point.clusterId, situation.copies[0]?.clusterId));
+  for (const one of otherCluster('the backup', point.clusterId, situation.copies[0]?.clusterId)) {
+    const text = `${one.text}; with discovery, that is expected for a backup from before an earlier restore`;
+    objections.push({ ...one, text });
+  }
   const recorded = typeof view.own === 'string' ? [] : view.own.members;
   const conflict =
     source?.members && memberListConflict(source.members, recorded, point.members ?? []);
