@@ -18,7 +18,7 @@ import { areForked } from '../model/lineage.js';
 const LEADERLESS_MS = 10_000;
 /**
  * Far longer than a new cluster takes to start its first epoch. One that has none by then is not finalized,
- * or lacks an initial member, and may stay that way.
+ * and may stay that way.
  */
 const FIRST_EPOCH_MS = 10_000;
 const LEFT_ORIGINS_MAX = 64;
