@@ -4,7 +4,8 @@
  */
 import { type MemoryCapacity, UNLIMITED_MEMORY } from '@conclave/base';
 import { ClientBudget } from '@conclave/overload';
-import { type Dial, LinkPool, type RevocationPort } from './members/link-pool.js';
+import { LinkPool } from './members/link-pool.js';
+import type { Dial, RevocationPort } from './members/link-ports.js';
 import type { RouterOptions, RouterPorts } from './options.js';
 import { Router } from './router.js';
 

@@ -58,6 +58,6 @@
  * - Session and user metadata from a client is never forwarded.
  */
 export { GatewayCore } from './gateway-core.js';
-export { type Dial, type DialHandle, type DialOwner, type LinkOwner } from './members/link-pool.js';
+export type { Dial, DialHandle, DialOwner, LinkOwner } from './members/link-ports.js';
 export { type RouterOptions, gatewayOptions } from './options.js';
 export { type Router } from './router.js';

@@ -2,7 +2,8 @@
 import { type Channel, NO_PROBE } from '@conclave/base';
 import type { MembersFrame } from '@conclave/wire';
 import { SeededClock } from '../testing/fake-cluster.js';
-import { type Dial, type LinkOwner, LinkPool, type RevocationPort } from './link-pool.js';
+import { LinkPool } from './link-pool.js';
+import type { Dial, LinkOwner, RevocationPort } from './link-ports.js';
 
 interface Cluster {
   readonly name: string;

@@ -1,7 +1,8 @@
 // Tests which URLs a gateway dials, and which member lists it accepts.
 import { type Channel, NO_PROBE } from '@conclave/base';
 import type { MembersFrame } from '@conclave/wire';
-import { type Dial, type LinkOwner, LinkPool } from './link-pool.js';
+import { LinkPool } from './link-pool.js';
+import type { Dial, LinkOwner } from './link-ports.js';
 import { SeededClock } from '../testing/fake-cluster.js';
 
 const ORPHAN_MS = 10_000;

@@ -1,7 +1,8 @@
 /** Connects a gateway's real `LinkPool` to the hosts of a generated history. */
 import { type Channel, NO_PROBE } from '@conclave/base';
 import { VirtualClock } from '@conclave/testkit';
-import { type Dial, type LinkOwner, LinkPool } from '../../../../gateway/src/members/link-pool.js';
+import { LinkPool } from '../../../../gateway/src/members/link-pool.js';
+import type { Dial, LinkOwner } from '../../../../gateway/src/members/link-ports.js';
 import type { ClusterHistory, HostWithData } from './cluster-history.js';
 import { frameOf } from './history-views.js';
 
