@@ -87,7 +87,7 @@ export const REGRESSIONS: Mutant[] = [
     id: '410',
     what: 'doctor misses a fork between short timelines without epochs',
     scripts: ['accidents-advice-short-timeline-without-epochs'],
-    file: `${RECOVERY}/model/lineage.ts`,
+    file: `${RECOVERY}/model/timelines.ts`,
     find: 'if (copy.forkedPeers?.some((id) => id === other.memberId)) return true;',
     replace: '',
   },

@@ -5,7 +5,7 @@ import { RECOVERY_ACTIONS, type RecoveryAction, type Risk } from './formats/reco
 import { decideStart } from './member/decide.js';
 import type { Decision } from './member/plan.js';
 import { type DataCopy, copyAt, copyOfSummary } from './model/data-copy.js';
-import { type Lineage, isSameCluster, lineageOf, lostEntries } from './model/lineage.js';
+import { type Relation, isSameCluster, relationOf, lostEntries } from './model/timelines.js';
 import { type Assessment, assessRecovery } from './operator/assess-recovery.js';
 import {
   ClusterHistory,
@@ -58,7 +58,7 @@ function afterEachStep(find: (history: ClusterHistory) => string | undefined): P
   };
 }
 
-function trueLineage(a: Disk, b: Disk): Lineage {
+function trueRelation(a: Disk, b: Disk): Relation {
   const [isBehind, isAhead] = [b, a].map(({ commitIndex }) => commonLength(a, b) < commitIndex);
   if (isBehind) return isAhead ? 'fork' : 'ancestor';
   return isAhead ? 'descendant' : 'equal';
@@ -66,7 +66,7 @@ function trueLineage(a: Disk, b: Disk): Lineage {
 
 const applied = (disk: Disk): Disk => ({ ...disk, log: disk.log.slice(0, disk.commitIndex) });
 
-function findWrongLineage({ withData, backup }: ClusterHistory): string | undefined {
+function findWrongRelation({ withData, backup }: ClusterHistory): string | undefined {
   const views: Record<string, (host: HostWithData) => [DataCopy, Disk]> = {
     command: (host) => [memberCopyOf(host), host.disk],
     gateway: ({ disk }) => [copyOfSummary(summaryOf(disk)), applied(disk)],
@@ -77,7 +77,7 @@ function findWrongLineage({ withData, backup }: ClusterHistory): string | undefi
     if (decider === 'command' && backup !== null)
       seen.push([archiveCopyOf(backup), applied(backup)]);
     for (const [[a, diskA], [b, diskB]] of seen.flatMap((x) => seen.map((y) => [x, y] as const))) {
-      const [found, truth] = [lineageOf(a, b), trueLineage(diskA, diskB)];
+      const [found, truth] = [relationOf(a, b), trueRelation(diskA, diskB)];
       if (found !== 'unknown' && found !== truth)
         return `the ${decider} finds ${found}, not ${truth}`;
       const shared = commonLength(diskA, diskB);
@@ -233,7 +233,7 @@ const findMixedTimelines: Property = (history, random) => {
       const { changes } = gateway;
       for (const { name, disk } of gateway.served) {
         const before: Disk = newest?.changes === changes ? newest.disk : disk;
-        if (hasEpochs(applied(before)) && trueLineage(before, disk) === 'fork')
+        if (hasEpochs(applied(before)) && trueRelation(before, disk) === 'fork')
           return `the gateway serves ${name} with the cache of another timeline`;
         newest = { disk: disk.commitIndex >= before.commitIndex ? disk : before, changes };
       }
@@ -260,8 +260,8 @@ function findIgnoredCluster(actions: readonly string[]): Property {
   };
 }
 
-test('the member, the command and the gateway find the true lineage, or report it as unknown', () =>
-  check(afterEachStep(findWrongLineage)));
+test('the member, the command and the gateway find the true relation, or report it as unknown', () =>
+  check(afterEachStep(findWrongRelation)));
 
 test('a prepared step is carried out if nothing has changed, and states its loss', () =>
   check(afterEachStep(findBrokenStep)));

@@ -1,6 +1,6 @@
 /** Decides which copy of the data is the cluster. See README.md. */
 export { copyOfSummary } from './model/data-copy.js';
-export { areForked } from './model/lineage.js';
+export { areForked } from './model/timelines.js';
 export type {
   BootstrapFlags,
   KnownPeer,

@@ -4,7 +4,7 @@
  * chosen cluster, or null if the gateway must wait.
  */
 import type { MembersFrame } from '@conclave/wire';
-import { isSameCluster } from '../model/lineage.js';
+import { isSameCluster } from '../model/timelines.js';
 
 /** A member that has responded at `url`, and that the gateway does not use yet. */
 export interface Responder {

@@ -12,7 +12,7 @@
  */
 import { type MembersFrame, SUMMARY_EPOCHS_MAX, type TimelineSummary } from '@conclave/wire';
 import { copyOfSummary } from '../model/data-copy.js';
-import { areForked } from '../model/lineage.js';
+import { areForked } from '../model/timelines.js';
 
 /** Longer than an election. */
 const LEADERLESS_MS = 10_000;
@@ -64,20 +64,20 @@ export class ServedTimeline {
     const { timeline, leaderId, members, recoveryStamp = 0 } = frame;
     if (timeline === undefined) return 'same';
     const summary = this.#summary;
-    const lineage = summary === null ? 'same' : this.#compare(frame, timeline, summary);
-    const isOther = summary !== null && lineage !== 'same';
+    const relation = summary === null ? 'same' : this.#compare(frame, timeline, summary);
+    const isOther = summary !== null && relation !== 'same';
     const sinceMs = this.#unknownSinceMs.get(linkId) ?? nowMs;
     this.#unknownSinceMs.delete(linkId);
     if (isOther) {
       this.#leaderMs.delete(linkId);
-      if (this.hasLeader(nowMs) || leaderId === 0n) return lineage;
+      if (this.hasLeader(nowMs) || leaderId === 0n) return relation;
       // A member sends no list until it has published itself, which completes a recovery.
-      if (members.length === 0) return lineage;
-      if (lineage === 'unknown') {
+      if (members.length === 0) return relation;
+      if (relation === 'unknown') {
         this.#unknownSinceMs.set(linkId, sinceMs);
         const mayLag =
           timeline.appliedIndex < summary.appliedIndex && nowMs - sinceMs < FIRST_EPOCH_MS;
-        if (timeline.origin !== 0 || mayLag) return lineage;
+        if (timeline.origin !== 0 || mayLag) return relation;
       } else {
         // A cluster that is bootstrapped at the address of a removed first member gets the same ID.
         if (isOutsider && recoveryStamp === 0 && timeline.origin !== summary.origin) return 'other';

@@ -9,7 +9,7 @@ import { isCopyOf, ownerRecord } from '@conclave/base';
 import type { MemberIdentity } from '../formats/identities.js';
 import type { Risk } from '../formats/recovery-request.js';
 import { copyAt } from '../model/data-copy.js';
-import { copiesAhead, isSameCluster } from '../model/lineage.js';
+import { copiesAhead, isSameCluster } from '../model/timelines.js';
 import { wouldHaveQuorum } from '../model/quorum.js';
 import type { Contents } from './contents.js';
 import {

@@ -1,7 +1,7 @@
 /** Decides whether copies form a quorum. */
 import { quorumOf } from '@conclave/base';
 import type { Answer, CopyMember, DataCopy } from './data-copy.js';
-import { areForked } from './lineage.js';
+import { areForked } from './timelines.js';
 
 export interface QuorumRule {
   /**

@@ -13,7 +13,7 @@ import {
   haveDifferentBackups,
   isSameCluster,
   retainedIndex,
-} from '../model/lineage.js';
+} from '../model/timelines.js';
 import { formsQuorum, isServing, wouldHaveQuorum } from '../model/quorum.js';
 import { lossesOf, uncheckedMembers, unseenLosses, damagedRows } from './losses.js';
 import { type Situation, hasUnusableData, isMemberCopy, situationOf } from './situation.js';

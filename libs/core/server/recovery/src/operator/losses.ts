@@ -1,7 +1,7 @@
 /** Describes the writes that a recovery would lose. */
 import { listOf, plural, quorumOf } from '@conclave/base';
 import type { ListedMember } from '../formats/recovery-status.js';
-import { lostEntries } from '../model/lineage.js';
+import { lostEntries } from '../model/timelines.js';
 import { type Situation, hasUnusableData, isMemberCopy, nameOf } from './situation.js';
 import { type Copy, type MemberCopy, damagedPart } from './survey.js';
 

@@ -5,7 +5,7 @@
  * every source, and all sources could be compared.
  */
 import { hexId, listOf } from '@conclave/base';
-import { areForked, newestCopy, newestFirst, retainedIndex } from '../model/lineage.js';
+import { areForked, newestCopy, newestFirst, retainedIndex } from '../model/timelines.js';
 import { lossesOf, lostVoters, uncheckedMembers, unseenLosses, damagedRows } from './losses.js';
 import {
   type RecoveryStep,

@@ -10,7 +10,7 @@ import { Feature } from '@conclave/statemachine';
 import type { Risk } from '../formats/recovery-request.js';
 import type { ListedMember } from '../formats/recovery-status.js';
 import { sharesUrl } from '../member/join-rule.js';
-import { areForked, copiesAhead, lostEntries, retainedIndex } from '../model/lineage.js';
+import { areForked, copiesAhead, lostEntries, retainedIndex } from '../model/timelines.js';
 import { type Situation, isMemberCopy, membersOf } from './situation.js';
 import { type ArchiveCopy, type Copy, type MemberCopy, damagedPart } from './survey.js';
 

@@ -1,7 +1,7 @@
 /** Derives the membership, the quorum and any fork from the copies of a cluster's data. */
 import { escapeText, hexId, quorumOf } from '@conclave/base';
 import type { ListedMember } from '../formats/recovery-status.js';
-import { areForked, newestFirst } from '../model/lineage.js';
+import { areForked, newestFirst } from '../model/timelines.js';
 import { votersOf } from '../model/quorum.js';
 import { type Copy, type MemberCopy, type Survey, damagedPart } from './survey.js';
 

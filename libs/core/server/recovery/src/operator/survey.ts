@@ -1,7 +1,7 @@
 /** The copies of a cluster's data that `conclavectl recover` and `conclavectl doctor` have found. */
 import { hexId, type Damage } from '@conclave/base';
 import type { DataSummary } from '../formats/recovery-status.js';
-import { isSameCluster } from '../model/lineage.js';
+import { isSameCluster } from '../model/timelines.js';
 
 export interface MemberCopy extends DataSummary {
   readonly type: 'running' | 'directory';

@@ -3,13 +3,13 @@
  *
  * Terms and indexes are reused after disks are reverted, wiped or cloned, so only epochs prove that two logs
  * are identical up to an index. Without epochs, the functions here assume that Raft's rules have held unless
- * there is evidence against that, and `lineageOf` returns `unknown`.
+ * there is evidence against that, and `relationOf` returns `unknown`.
  */
 import type { Index } from '@conclave/base';
 import type { Answer, DataCopy } from './data-copy.js';
 
 /** What one copy is to another, by their committed entries. After a `fork`, each has some that the other lacks. */
-export type Lineage = 'equal' | 'ancestor' | 'descendant' | 'fork' | 'unknown';
+export type Relation = 'equal' | 'ancestor' | 'descendant' | 'fork' | 'unknown';
 
 /**
  * Cluster IDs are derived from flags, so a cluster that was bootstrapped or restored again can have the same
@@ -24,7 +24,7 @@ export function isSameCluster(
   return a.origin === b.origin ? 'yes' : 'no';
 }
 
-export function lineageOf(copy: DataCopy, other: DataCopy): Lineage {
+export function relationOf(copy: DataCopy, other: DataCopy): Relation {
   const [isBehind, isAhead] = [lacksCommitted(copy, other), lacksCommitted(other, copy)];
   if (isBehind && isAhead) return 'fork';
   if (!haveComparableEpochs(copy, other)) return 'unknown';
@@ -32,7 +32,7 @@ export function lineageOf(copy: DataCopy, other: DataCopy): Lineage {
 }
 
 export function areForked(a: DataCopy, b: DataCopy): boolean {
-  return lineageOf(a, b) === 'fork';
+  return relationOf(a, b) === 'fork';
 }
 
 /** Returns the copies that have committed entries which `choice` lacks. */

@@ -1,5 +1,5 @@
 import { type DataCopy, copyAt, copyOfSummary } from './data-copy.js';
-import { isSameCluster, lineageOf, lostEntries, newestCopy, retainedIndex } from './lineage.js';
+import { isSameCluster, relationOf, lostEntries, newestCopy, retainedIndex } from './timelines.js';
 
 type Start = [index: number, id: number];
 
@@ -40,8 +40,8 @@ test.each([
   ['fork', summary(1, 5, [4, 1]), summary(2, 90, [80, 3])],
   ['unknown', summary(1, 5, [4, 1]), summary(1, 90, [80, 3])],
   ['unknown', summary(0, 15), summary(1, 20, [4, 1])],
-])('lineage %#: %s', (expected, copy, other) => {
-  expect(lineageOf(copy, other)).toBe(expected);
+])('relation %#: %s', (expected, copy, other) => {
+  expect(relationOf(copy, other)).toBe(expected);
 });
 
 test.each([
