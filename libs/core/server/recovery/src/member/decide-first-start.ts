@@ -9,6 +9,7 @@ import type { BootstrapDecision } from '../formats/join-messages.js';
 import { waitForRestores } from './decide-restore.js';
 import {
   type BackupFacts,
+  type PeerCopy,
   type StartFacts,
   type StartFlags,
   isProblem,
@@ -220,9 +221,7 @@ function decideRejoin({ flags, peers, listedId }: StartFacts): Decision {
 }
 
 /** Returns the report of a running member. One that has a leader has the current member list. */
-export function runningCluster(
-  peers: NonNullable<StartFacts['peers']>,
-): ReturnType<typeof reportsOf>[number] | undefined {
+export function runningCluster(peers: NonNullable<StartFacts['peers']>): PeerCopy | undefined {
   const running = reportsOf(peers).filter(({ feature }) => feature !== undefined);
   return running.find(({ hasLeader }) => hasLeader) ?? running[0];
 }

@@ -12,14 +12,7 @@ import { copyAt } from '../model/data-copy.js';
 import { copiesAhead, isSameCluster } from '../model/timelines.js';
 import { wouldHaveQuorum } from '../model/quorum.js';
 import type { Contents } from './contents.js';
-import {
-  type PeerCopy,
-  type StartFacts,
-  isProblem,
-  isUnknown,
-  peerCopies,
-  reportsOf,
-} from './facts.js';
+import { type PeerCopy, type StartFacts, isProblem, isUnknown, reportsOf } from './facts.js';
 import { sharesUrl } from './join-rule.js';
 import { type Decision, type Plan, type Warning, observe, refuse, warn } from './plan.js';
 
@@ -158,7 +151,7 @@ export function checkForce(
 }
 
 function runningPeers({ peers = [] }: StartFacts, self: MemberIdentity): PeerCopy[] {
-  return peerCopies(peers).filter(
+  return reportsOf(peers).filter(
     (peer) => isSameCluster(peer, self) !== 'no' && peer.memberId !== self.memberId,
   );
 }

@@ -13,7 +13,7 @@ import {
 import type { DataCopy } from '../model/data-copy.js';
 import { isServing } from '../model/quorum.js';
 import { checkForce } from './decide-force.js';
-import { type StartFacts, type StartFlags, isUnknown, peerCopies } from './facts.js';
+import { type StartFacts, type StartFlags, isUnknown, reportsOf } from './facts.js';
 import { sharesUrl } from './join-rule.js';
 import { type Decision, type Plan, observe, refuse, waitToJoin } from './plan.js';
 
@@ -44,7 +44,7 @@ export function decideRequest(facts: StartFacts): Decision | null {
   if (request.action === 'continue') return decideContinue(facts, request);
   if (request.action === 'rejoin' && !request.accepted.includes('no-quorum')) {
     if (facts.peers === undefined) return observe('peers');
-    const obstacle = checkOtherMembers(peerCopies(facts.peers));
+    const obstacle = checkOtherMembers(reportsOf(facts.peers));
     if (obstacle !== null) {
       return waitToJoin(
         `${obstacle}, so the data stays in place. To start on that data, run ` +

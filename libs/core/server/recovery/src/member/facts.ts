@@ -193,14 +193,11 @@ export function isProblem(point: BackupFacts['point']): point is { readonly prob
   return typeof point === 'object' && point !== null;
 }
 
-/** Returns the reports of the processes that responded. */
-export function reportsOf(replies: readonly PeerReply[]): (PeerReport & { url: string })[] {
-  return replies.flatMap(({ url, report }) => (isUnknown(report) ? [] : { ...report, url }));
-}
+export type PeerCopy = PeerReport & DataCopy & { readonly url: string };
 
-/** The processes that responded, as copies. A report has no epochs, so no fork among them is known. */
-export function peerCopies(replies: readonly PeerReply[]): PeerCopy[] {
-  return reportsOf(replies).map((report) => copyAt(report.commitIndex, report));
+/** Returns the processes that responded. A report has no epochs, so no fork among them is known. */
+export function reportsOf(replies: readonly PeerReply[]): PeerCopy[] {
+  return replies.flatMap(({ url, report }) =>
+    isUnknown(report) ? [] : copyAt(report.commitIndex, { ...report, url }),
+  );
 }
-
-export type PeerCopy = DataCopy & Pick<PeerReport, 'isForcing'> & { readonly url: string };
