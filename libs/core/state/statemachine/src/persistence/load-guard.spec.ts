@@ -1,7 +1,7 @@
 import { type Footprint, type LoadLimit, residentBytes } from '@conclave/base';
 import { LogWriter, Member } from '../testing/member.js';
 
-const KEYS = 4_000;
+const KEYS = 16_000;
 
 /** Returns a member whose engine has `KEYS` keys, and possibly a lease for each. */
 function filled(leases: 'none' | 'each' | 'one'): Member {
@@ -49,7 +49,8 @@ describe.each(['none', 'each', 'one'] as const)('with leases: %s', (leases) => {
       }
       expect(neededBytes / bytes).toBeGreaterThan(0.95);
       expect(neededBytes / bytes).toBeLessThan(1.5);
-      expect(limit.collections).toBe(1);
+      expect(limit.collections).toBeGreaterThan(0);
+      expect(limit.collections).toBeLessThan(2 / part);
     },
   );
 

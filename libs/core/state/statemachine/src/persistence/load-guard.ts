@@ -19,7 +19,7 @@ export class LoadGuard {
   /** The size of what was discarded or skipped, or null while everything fits. */
   #measured: Tally | null = null;
   #uncheckedBytes = 0;
-  #hasCollected = false;
+  #isAttaching = false;
 
   constructor(parts: StateComponents, limit: LoadLimit | undefined) {
     this.#parts = parts;
@@ -33,37 +33,42 @@ export class LoadGuard {
 
   /** Returns false if the key must not be attached to its lease. */
   admitsAttachment(key: ByteString): boolean {
+    this.#isAttaching = true;
     return this.#admits(attachmentBytes(key));
   }
 
   /** If this returns true, the caller discards the key index. */
   isFull(): boolean {
+    const { store } = this.#parts;
+    // Small parts of the index would be measured too high, because the last leaf of each keeps its prefix.
+    if (this.#measured !== null && this.#limit?.isExceeded(store.footprint) !== true) return false;
     const measured = this.#check();
     if (measured === null) return false;
-    const { store } = this.#parts;
-    measured.heapBytes += store.footprint.heapBytes;
-    measured.nativeBytes += store.footprint.nativeBytes;
-    store.leasedKeys((key) => (measured.heapBytes += attachmentBytes(key)));
+    this.#measureIndex(measured);
     return true;
   }
 
   failure(): string | null {
     if (this.#measured === null || this.#limit === undefined) return null;
-    const { heapBytes, nativeBytes } = this.#parts.store.footprint;
-    return this.#limit.describe({
-      heapBytes: this.#measured.heapBytes + heapBytes,
-      nativeBytes: this.#measured.nativeBytes + nativeBytes,
-    });
+    const total = { ...this.#measured };
+    this.#measureIndex(total);
+    return this.#limit.describe(total);
   }
 
-  /** What is discarded after the first time is small and short-lived. */
   discarded(): void {
-    if (!this.#hasCollected) this.#limit?.collect();
-    this.#hasCollected = true;
+    this.#limit?.collect();
+  }
+
+  #measureIndex(total: Tally): void {
+    const { store } = this.#parts;
+    total.heapBytes += store.footprint.heapBytes;
+    total.nativeBytes += store.footprint.nativeBytes;
+    // Once the whole index is loaded, `admitsAttachment` counts these.
+    if (!this.#isAttaching) store.leasedKeys((key) => (total.heapBytes += attachmentBytes(key)));
   }
 
   #admits(bytes: number): boolean {
-    if ((this.#uncheckedBytes += bytes) >= CHECK_BYTES) {
+    if (this.#measured === null && (this.#uncheckedBytes += bytes) >= CHECK_BYTES) {
       this.#uncheckedBytes = 0;
       if (this.#check() !== null) this.discarded();
     }
