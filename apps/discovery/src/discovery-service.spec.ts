@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NO_PROBE } from '@conclave/base';
 import type { Telemetry } from '@conclave/telemetry';
+import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { loadConfig } from './config.js';
 import { DiscoveryService } from './discovery-service.js';
 
@@ -10,7 +11,7 @@ const volume = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'volume-')));
 
 afterAll(() => fs.rmSync(volume, { recursive: true }));
 
-test('creates no registry on a volume that is not mounted', async () => {
+linuxOnly(test)('creates no registry on a volume that is not mounted', async () => {
   const { readFileSync } = fs;
   const files: Record<string, string> = {
     '/etc/fstab': `/dev/b ${volume} ext4 defaults 0 0`,

@@ -254,10 +254,12 @@ sampledEach<[string, string | null]>(
     // The log checks its directory when it closes, so this is the only moment that it cannot notice.
     const { close } = node.opened.engine;
     let verdict: unknown;
-    jest.spyOn(node.opened.engine, 'close').mockImplementation(async (done) => {
+    jest.spyOn(node.opened.engine, 'close').mockImplementation((done) => {
       displaceDirectory(dataDir, 'swapped', { aside: join(directory, 'aside'), replacement });
-      verdict = await verify();
-      close.call(node.opened.engine, done);
+      void verify().then((found) => {
+        verdict = found;
+        close.call(node.opened.engine, done);
+      });
     });
     await expect(node.stop({ abandonsData: true })).rejects.toMatchObject({ code: 'replaced' });
     expect(verdict).toMatchObject({ type: 'unknown' });

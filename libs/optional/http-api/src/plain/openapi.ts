@@ -201,21 +201,40 @@ function renewOperations(key: object, suffix: string): object {
   };
 }
 
+const LOCK_HEADERS = {
+  [LOCK_HEADER]: required({ description: 'The encoded value for `lock`.', schema: STRING }),
+  ...HEADERS.token,
+};
+const waitFor = (description: string): object => ({ ...PARAMETERS.wait, description });
+
+function holderOperation(name: object, suffix: string): object {
+  const headers = { ...LOCK_HEADERS, ...HEADERS.etag };
+  return {
+    operationId: `getHolder${suffix}`,
+    summary: 'Read or follow the holder of a lock, or the leader of an election',
+    parameters: [
+      name,
+      waitFor('Seconds to wait for a holder, or for a change of the one in `If-None-Match`.'),
+      PARAMETERS.ifNoneMatch,
+    ],
+    responses: {
+      200: { description: "The holder's value.", headers, content: VALUE },
+      304: { description: 'The holder matches `If-None-Match`.', headers },
+      ...errorResponses('key-not-found', 'no-ttl'),
+    },
+  };
+}
+
 function lockOperations(name: object, suffix: string): object {
   const query = parameter.bind(null, 'query');
   const id = required(query('id', matching(LOCK_ID_PATTERN.source), 'New for each acquisition.'));
   const token = query('token', count(TOKEN_MAX), 'The fencing token of the acquisition.');
   const ttl = { ...PARAMETERS.ttl, description: `In seconds. Default: ${LOCK_TTL_SECONDS}.` };
-  const wait = (description: string): object => ({ ...PARAMETERS.wait, description });
-  const lock = {
-    [LOCK_HEADER]: required({ description: 'The encoded value for `lock`.', schema: STRING }),
-    ...HEADERS.token,
-  };
   const remaining = 'The seconds for which the lock is held, from when the request was sent.';
   const held = {
     description: 'The caller holds the lock.',
     headers: {
-      ...lock,
+      ...LOCK_HEADERS,
       ETag: required({
         description: 'The revision that created the key of the name.',
         schema: STRING,
@@ -223,26 +242,17 @@ function lockOperations(name: object, suffix: string): object {
       [TTL_HEADER]: required({ description: remaining, schema: REVISION }),
     },
   };
-  const headers = { ...lock, ...HEADERS.etag };
   return {
-    get: {
-      operationId: `getHolder${suffix}`,
-      summary: 'Read or follow the holder of a lock, or the leader of an election',
-      parameters: [
-        name,
-        wait('Seconds to wait for a holder, or for a change of the one in `If-None-Match`.'),
-        PARAMETERS.ifNoneMatch,
-      ],
-      responses: {
-        200: { description: "The holder's value.", headers, content: VALUE },
-        304: { description: 'The holder matches `If-None-Match`.', headers },
-        ...errorResponses('key-not-found', 'no-ttl'),
-      },
-    },
+    get: holderOperation(name, suffix),
     put: {
       operationId: `acquire${suffix}`,
       summary: 'Acquire a lock, or campaign in an election',
-      parameters: [name, id, ttl, wait('Seconds to wait. Without it, the caller is not queued.')],
+      parameters: [
+        name,
+        id,
+        ttl,
+        waitFor('Seconds to wait. Without it, the caller is not queued.'),
+      ],
       requestBody: { description: "Default: the client's address.", content: VALUE },
       responses: {
         204: held,

@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import { STATE_SHARE_MAX, memoryShare } from '@conclave/base';
+import { linuxOnly } from '@conclave/testkit/prerequisites';
 import type { HardLimits } from './hard-limits.js';
 import { loadLimit } from './load-limit.js';
 import { memberCapacity } from './memory-capacity.js';
@@ -55,7 +56,7 @@ test('--memory-limit does not reduce the memory for a request', () => {
   expect(memberCapacity(CONTAINER, { bytes: 128 * MIB, source: 'flag' }).idle).toMatchObject(idle);
 });
 
-test.each([
+linuxOnly(test).each([
   [500, true],
   [100, false],
 ])('reads its own %d MiB at /proc/self, which is valid in any PID namespace', (mib, isExceeded) => {
