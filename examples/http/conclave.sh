@@ -45,7 +45,7 @@ conclave_attempt() {
       return
       ;;
     000:* | 408:* | 429:* | 5??:*)
-      conclave_failures=$((${conclave_failures:-0} + 1))
+      conclave_failures=$((${conclave_failures:-0} + 1)) conclave_outdated=0
       return 1
       ;;
   esac
@@ -164,15 +164,27 @@ conclave_acquire() {
 conclave_hold() {
   trap '' TERM # A command that is shutting down still needs its lock.
   conclave_route="$conclave_route&token=${conclave_held##*@}"
+  conclave_most=$conclave_ttl conclave_due=$((conclave_ttl * 2 / 3))
   while kill -0 $$ 2>/dev/null && kill -0 "$conclave_job" 2>/dev/null; do
     conclave_sent=$(date +%s)
     conclave_left=$((conclave_expiry - conclave_sent))
-    [ "$conclave_left" -gt 0 ] || break
-    if [ "$conclave_left" -le $((conclave_ttl * 2 / 3)) ] &&
-      conclave_attempt "$conclave_route" -X POST -m $((conclave_left < conclave_timeout ? conclave_left : conclave_timeout)); then
-      [ "$status" = 204 ] || break
-      conclave_expiry=$((conclave_sent + conclave_granted - 1))
+    # If more time seems to be left than is possible, the clock has stepped back. The last attempt may have
+    # taken its whole timeout, and the next is due at once.
+    if [ "$conclave_left" -gt "$conclave_most" ]; then
+      conclave_left=$((conclave_most - conclave_timeout))
+      conclave_left=$((conclave_left < conclave_due ? conclave_left : conclave_due))
+      conclave_expiry=$((conclave_sent + conclave_left))
     fi
+    [ "$conclave_left" -gt 0 ] || break
+    if [ "$conclave_left" -le "$conclave_due" ] &&
+      conclave_attempt "$conclave_route" -X POST -m $((conclave_left < conclave_timeout ? conclave_left : conclave_timeout)); then
+      case $status in
+        204) conclave_expiry=$((conclave_sent + conclave_granted - 1)) ;;
+        501) ;; # Another server behind this endpoint has granted the lock.
+        *) break ;;
+      esac
+    fi
+    conclave_most=$((conclave_expiry - conclave_sent - 1))
     [ "$(date +%s)" -ge "$conclave_expiry" ] || sleep 1
   done
   ! kill "$conclave_job" 2>/dev/null || echo "lost the lock $conclave_name" >&2

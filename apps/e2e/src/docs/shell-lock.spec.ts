@@ -1,5 +1,6 @@
 /** The locks and elections of `examples/http/conclave.sh`, next to those of the SDK. */
 import { once } from 'node:events';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
@@ -18,8 +19,12 @@ let cluster: TestCluster;
 let admin: Client;
 let shell: TestProcess;
 let olderUrl: string;
-const older = createServer((_request, response) =>
-  response.writeHead(404).end('{"code":"route-not-found"}'),
+/** Under `/flaky`, it imitates a newer server that fails once. */
+let flakyRequests = 0;
+const older = createServer(({ url }, response) =>
+  url?.startsWith('/flaky')
+    ? response.writeHead(flakyRequests++ === 0 ? 503 : 200).end('me')
+    : response.writeHead(404).end('{"code":"route-not-found"}'),
 );
 
 beforeAll(async () => {
@@ -48,6 +53,22 @@ function start(script: string, ENDPOINTS = cluster.gateways[0]!.clientUrl): Test
 const tickets = (): Promise<number> => admin.kv.count(prefix(`${NAME}/`));
 const isQueued = (): Promise<void> => until('the shell waits', async () => (await tickets()) === 2);
 const isHeld = (): Promise<void> => until('the command runs', () => shell.output.includes('held'));
+
+async function holdAndStepBack(): Promise<void> {
+  const step = join(mkdtempSync(join(cluster.directory, 'clock-')), 'step');
+  start(
+    `date() { [ -e '${step}' ] && s=3600 || s=0; echo $(($(command date +%s) - s)); }; ${HOLD}`,
+  );
+  await isHeld();
+  writeFileSync(step, '');
+}
+
+async function outlastsTtl(): Promise<void> {
+  const clock = `${cluster.members[0]!.clientUrl}/api/keys/clock`;
+  await fetch(`${clock}?ttl=11`, { method: 'PUT' });
+  await until('a longer TTL has ended', async () => (await admin.kv.get('clock')) === null, 60_000);
+  expect([shell.output.includes('lost'), await tickets()]).toEqual([false, 1]);
+}
 
 test('the command waits for the SDK, reads its input, and returns its status', async () => {
   await admin.lock(NAME, async () => {
@@ -85,14 +106,26 @@ test.each(['deleted', 'not renewed'])('the command is stopped if its lock is %s'
   expect(await shell.ended).toMatchObject({ code: 143 });
 });
 
+test.each(['deleted', 'not renewed'])(
+  'a lock that is %s is lost after a clock step',
+  async (cause) => {
+    await holdAndStepBack();
+    if (cause === 'deleted') await admin.kv.delete(NAME);
+    else cluster.gateways[0]!.process.kill('SIGSTOP');
+    await until('the loss is reported', () => shell.output.includes(`lost the lock ${NAME}`));
+  },
+);
+
+test('a holder outlasts its TTL although its clock has stepped back', async () => {
+  await holdAndStepBack();
+  await outlastsTtl();
+});
+
 test('a holder outlasts its TTL although a gateway is frozen', async () => {
   start(HOLD, `${cluster.gateways[0]!.clientUrl},${cluster.members[0]!.clientUrl}`);
   await isHeld();
   cluster.gateways[0]!.process.kill('SIGSTOP');
-  const clock = `${cluster.members[0]!.clientUrl}/api/keys/clock`;
-  await fetch(`${clock}?ttl=11`, { method: 'PUT' });
-  await until('a longer TTL has ended', async () => (await admin.kv.get('clock')) === null, 60_000);
-  expect([shell.output.includes('lost'), await tickets()]).toEqual([false, 1]);
+  await outlastsTtl();
 });
 
 test('an older server is an error, unless another has the route', async () => {
@@ -101,4 +134,9 @@ test('an older server is an error, unless another has the route', async () => {
   expect(await start('conclave_leader a', olderUrl).ended).toMatchObject({ code: 2 });
   await start('conclave_lock a echo held', `${olderUrl},${cluster.endpoints}`).ended;
   expect(shell.output).toBe('held\n');
+});
+
+test('a failure of the newer server is not a missing route', async () => {
+  await start('conclave_leader a', `${olderUrl},${olderUrl}/flaky`).ended;
+  expect(shell.output).toBe('me\n');
 });
