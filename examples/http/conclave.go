@@ -7,7 +7,8 @@
 // This file is a client of Conclave's plain HTTP API. It needs only the standard library.
 //
 // Names have the prefix "conclave", because a copy of this file can share a program's package. There,
-// even an import conflicts with a function of the same name.
+// even an import conflicts with a function of the same name, and a field or method with a method that the
+// program has added to the type. The names without the prefix are those of release 0.6.
 package main
 
 import (
@@ -45,10 +46,12 @@ type Response struct {
 	ETag, Body  string `json:"-"`
 	Code        string
 	WriteIDTime int64
+	sent        time.Time // When the last attempt began.
 	awaitsLogin bool      // LOGIN_FILE has changed, or may change soon.
-	outdated    bool      // The server has no /api/locks.
-	expiry      time.Time // When the granted TTL ends. It counts from when the last attempt began.
-	lock        string    // The header Conclave-Lock.
+
+	conclaveOutdated bool      // The server has no /api/locks.
+	conclaveExpiry   time.Time // When the granted TTL ends.
+	conclaveToken    string    // The header Conclave-Fencing-Token.
 }
 
 // OK reports whether the status is 2xx.
@@ -57,7 +60,7 @@ func (r Response) OK() bool { return r.Status/100 == 2 }
 func (r Response) err() error {
 	if r.Code == "lock-lost" {
 		return ErrConclaveLockLost
-	} else if r.outdated {
+	} else if r.conclaveOutdated {
 		return fmt.Errorf("status 404: locks and elections need Conclave 0.7 or later; upgrade the servers")
 	} else if !r.OK() {
 		return fmt.Errorf("status %d: %s", r.Status, strings.TrimSpace(r.Body))
@@ -65,34 +68,39 @@ func (r Response) err() error {
 	return nil
 }
 
-// errWithin wraps the error of ctx if that has ended the request.
-func (r Response) errWithin(ctx context.Context) error {
+// conclaveErr wraps the error of ctx if that has ended the request.
+func (r Response) conclaveErr(ctx context.Context) error {
 	if r.temporary() && ctx.Err() != nil {
 		return fmt.Errorf("%w: %w", ctx.Err(), r.err())
 	}
 	return r.err()
 }
 
-func (r Response) serverFailed() bool {
+func (r Response) conclaveServerFailed() bool {
 	return r.Status == 0 || r.Status >= 500 && r.Status != 501 && r.Status != 507
 }
 
 func (r Response) temporary() bool {
-	return r.serverFailed() || r.awaitsLogin || r.Status == 408 || r.Status == 429
+	return r.conclaveServerFailed() || r.awaitsLogin || r.Status == 408 || r.Status == 429
 }
 
 // Client is safe for concurrent use.
 type Client struct {
 	http      http.Client
-	renewals  http.Client // Has its own connections, so that other requests cannot force a handshake.
-	lookUp    func(ctx context.Context, host string) ([]string, error)
-	failed    atomic.Value // The addresses that have failed, as a []string with the most recent last.
 	endpoints []string
 	current   atomic.Int64
 	start     time.Time
 	startMs   atomic.Int64 // The cluster's time at start, or 0 until it is known.
 	accepted  atomic.Bool  // A server has accepted a login.
+
+	conclaveMethods
+	conclaveDialer   conclaveDialer
+	conclaveRenewals atomic.Pointer[http.Transport]
 }
+
+// conclaveMethods has the exported methods that are newer than release 0.6. A program's own method of Client
+// hides the one here instead of conflicting with it, so this file must not call them through a Client.
+type conclaveMethods struct{ conclaveClient *Client }
 
 // NewClient reads ENDPOINTS, LOGIN or LOGIN_FILE, CA_FILE, CERT_FILE and KEY_FILE from the environment.
 func NewClient() (*Client, error) {
@@ -113,15 +121,17 @@ func NewClient() (*Client, error) {
 		}
 	}
 	endpoints := strings.Split(cmp.Or(os.Getenv("ENDPOINTS"), "http://127.0.0.1:2379"), ",")
-	c := &Client{endpoints: endpoints, start: time.Now(), lookUp: conclavenet.DefaultResolver.LookupHost}
-	transport := &http.Transport{
+	c := &Client{endpoints: endpoints, start: time.Now()}
+	c.conclaveClient = c
+	c.conclaveDialer.lookUp = conclavenet.DefaultResolver.LookupHost
+	c.conclaveDialer.connect = (&conclavenet.Dialer{Timeout: 10 * time.Second}).DialContext // The longest attempt.
+	c.http.Transport = &http.Transport{
 		TLSClientConfig:     config,
-		DialContext:         c.dial,
+		DialContext:         c.conclaveDialer.dial,
 		TLSHandshakeTimeout: time.Minute, // A handshake can outlast its request, and then serves the next.
 		MaxIdleConnsPerHost: 16,          // Enough for a typical pool of workers.
 		IdleConnTimeout:     time.Minute, // Load balancers and NAT silently drop older connections.
 	}
-	c.http.Transport, c.renewals.Transport = transport, transport.Clone()
 	if _, err := c.readLogin(); err != nil {
 		return nil, err
 	}
@@ -140,59 +150,82 @@ func (c *Client) readLogin() (string, error) {
 	return strings.TrimRight(string(login), "\r\n"), err
 }
 
-// dial tries the addresses of a name, starting with the one that has failed least recently.
-func (c *Client) dial(ctx context.Context, network, address string) (conn conclavenet.Conn, err error) {
-	host, port, _ := conclavenet.SplitHostPort(address)
-	hosts, err := c.lookUp(ctx, host)
+type conclaveDialer struct {
+	lookUp  func(ctx context.Context, host string) ([]string, error)
+	connect func(ctx context.Context, network, address string) (conclavenet.Conn, error)
+	failed  atomic.Value // The addresses that have failed, as a []string with the most recent last.
+}
+
+// dial tries the addresses of a name, starting with the one that has failed least recently. If none has
+// failed, it dials the name, because Go then falls back quickly between IPv6 and IPv4.
+func (d *conclaveDialer) dial(ctx context.Context, network, address string) (conn conclavenet.Conn, err error) {
+	failed, _ := d.failed.Load().([]string)
 	var addresses []string
-	for _, host := range hosts {
-		addresses = append(addresses, conclavenet.JoinHostPort(host, port))
+	if len(failed) > 0 {
+		host, port, _ := conclavenet.SplitHostPort(address)
+		hosts, err := d.lookUp(ctx, host)
+		if err != nil {
+			return nil, err
+		}
+		for _, host := range hosts {
+			addresses = append(addresses, conclavenet.JoinHostPort(host, port))
+		}
 	}
-	failed, _ := c.failed.Load().([]string)
-	conclaveslices.SortStableFunc(addresses, func(a, b string) int {
-		return conclaveslices.Index(failed, a) - conclaveslices.Index(failed, b)
-	})
-	dialer := conclavenet.Dialer{Timeout: 10 * time.Second} // As long as the longest attempt.
+	rank := func(address string) int { return conclaveslices.Index(failed, address) }
+	if !conclaveslices.ContainsFunc(addresses, func(one string) bool { return rank(one) >= 0 }) {
+		return d.connect(ctx, network, address)
+	}
+	conclaveslices.SortStableFunc(addresses, func(a, b string) int { return rank(a) - rank(b) })
 	for _, address := range addresses {
-		if conn, err = dialer.DialContext(ctx, network, address); err == nil || ctx.Err() != nil {
+		if conn, err = d.connect(ctx, network, address); err == nil || ctx.Err() != nil {
 			break
 		}
-		c.addFailure(address)
+		d.addFailure(address)
 	}
 	return conn, err
 }
 
 // addFailure can lose a concurrent update, which costs one more failed attempt.
-func (c *Client) addFailure(address string) {
+func (d *conclaveDialer) addFailure(address string) {
 	const limit = 64 // More than the gateways of one cluster.
-	failed, _ := c.failed.Load().([]string)
+	failed, _ := d.failed.Load().([]string)
 	failed = conclaveslices.Clone(failed[max(0, len(failed)-limit):])
 	failed = conclaveslices.DeleteFunc(failed, func(other string) bool { return other == address })
-	c.failed.Store(append(failed, address))
+	d.failed.Store(append(failed, address))
 }
 
 // attempt sends a request once. After a temporary failure, the next goes to another endpoint or address.
 func (c *Client) attempt(ctx context.Context, method, route, body string, headers Headers, stream func(io.Reader)) (result Response) {
-	current, sent, pool := c.current.Load(), time.Now(), &c.http
-	if method == "POST" { // Only renewals use this method.
-		pool = &c.renewals
+	current, sent, pool := c.current.Load(), time.Now(), c.http
+	// Only renewals use POST. They have their own connections, so that other requests cannot force a handshake.
+	// The copy is made here, because a program may have changed the transport after NewClient.
+	if transport, ok := pool.Transport.(*http.Transport); ok && method == "POST" {
+		if c.conclaveRenewals.Load() == nil {
+			c.conclaveRenewals.CompareAndSwap(nil, transport.Clone())
+		}
+		pool.Transport = c.conclaveRenewals.Load()
 	}
 	var address atomic.Value
 	ctx = conclavetrace.WithClientTrace(ctx, &conclavetrace.ClientTrace{
 		ConnectStart: func(_, to string) { address.Store(to) },
-		GotConn:      func(got conclavetrace.GotConnInfo) { address.Store(got.Conn.RemoteAddr().String()) },
+		ConnectDone: func(_, to string, err error) {
+			if err == nil { // The first of two parallel attempts can still win.
+				address.Store(to)
+			}
+		},
+		GotConn: func(got conclavetrace.GotConnInfo) { address.Store(got.Conn.RemoteAddr().String()) },
 	})
 	defer func() {
 		// A canceled request is no sign of a failure, but a stream is canceled when it is silent.
 		if ctx.Err() == context.Canceled && (stream == nil || context.Cause(ctx) != os.ErrDeadlineExceeded) {
 			return
 		}
-		if result.temporary() || result.outdated {
+		if result.temporary() || result.conclaveOutdated {
 			c.current.CompareAndSwap(current, (current+1)%int64(len(c.endpoints)))
 		}
 		// Other temporary errors keep the connection, because a handshake would add to an overload.
-		if used, ok := address.Load().(string); ok && (result.serverFailed() || result.outdated) {
-			c.addFailure(used)
+		if used, ok := address.Load().(string); ok && (result.conclaveServerFailed() || result.conclaveOutdated) {
+			c.conclaveDialer.addFailure(used)
 			pool.CloseIdleConnections()
 		}
 	}()
@@ -230,9 +263,9 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 	if err != nil {
 		return Response{Body: err.Error()}
 	}
-	result = Response{Status: response.StatusCode, ETag: response.Header.Get("ETag"), Body: string(text)}
+	result = Response{Status: response.StatusCode, ETag: response.Header.Get("ETag"), Body: string(text), sent: sent}
 	if ttl, err := time.ParseDuration(response.Header.Get("Conclave-TTL") + "s"); err == nil {
-		result.expiry, result.lock = sent.Add(ttl), response.Header.Get("Conclave-Lock")
+		result.conclaveExpiry, result.conclaveToken = sent.Add(ttl), response.Header.Get("Conclave-Fencing-Token")
 	}
 	if os.Getenv("LOGIN_FILE") != "" && (result.Status == 401 || result.Status == 403) {
 		latest, _ := c.readLogin()
@@ -241,7 +274,7 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 	if !result.OK() && json.Unmarshal(text, &result) == nil && result.WriteIDTime != 0 {
 		c.startMs.Store(result.WriteIDTime - time.Since(c.start).Milliseconds())
 	}
-	result.outdated = result.Code == "route-not-found" && strings.HasPrefix(route, "locks")
+	result.conclaveOutdated = result.Code == "route-not-found" && strings.HasPrefix(route, "locks")
 	return result
 }
 
@@ -273,17 +306,26 @@ func (c *Client) Send(ctx context.Context, method, route, body string, headers H
 // sendWithin tries all endpoints within half of ttl, in case some are frozen. Each further round waits twice
 // as long, in case all are slow. The server may delay its response by wait.
 func (c *Client) sendWithin(ctx context.Context, ttl, wait time.Duration, method, route, body string, headers Headers) Response {
-	count, outdated := max(2, len(c.endpoints)), 0
+	count := max(2, len(c.endpoints))
+	outdated := map[int64]bool{} // The endpoints of the latest consecutive responses without the route.
+	streak := 0                  // The number of those responses.
 	timeout := min(ttl/2/time.Duration(count), 10*time.Second)
 	for start, attempt, delay := time.Now(), 1, conclaveFirstDelay; ; attempt++ {
 		limited, cancel := context.WithTimeout(ctx, timeout+wait)
+		current := c.current.Load()
 		response := c.attempt(limited, method, route, body, headers, nil)
 		cancel()
-		if response.outdated { // During an upgrade, another server may have the route.
-			outdated++
+		if response.conclaveOutdated {
+			// During an upgrade, another server may have the route. For a renewal, one has had it.
+			outdated[current], streak = true, streak+1
+			if streak < count || len(outdated) < len(c.endpoints) || method == "POST" {
+				response = Response{Body: response.Body}
+			}
+		} else {
+			clear(outdated)
+			streak = 0
 		}
-		canRetry := response.temporary() || response.outdated && outdated < count
-		if !canRetry || ctx.Err() != nil || time.Since(start) > time.Minute {
+		if !response.temporary() || ctx.Err() != nil || time.Since(start) > time.Minute {
 			return response
 		}
 		if attempt < count {
@@ -323,19 +365,19 @@ func (c *Client) writeWithin(ctx context.Context, ttl time.Duration, method, rou
 }
 
 // Get returns the value of a key and its ETag. If the key does not exist, both are empty.
-func (c *Client) Get(ctx context.Context, key string) (value, etag string, err error) {
-	response := c.Send(ctx, "GET", "keys?key="+url.QueryEscape(key), "", nil)
+func (m conclaveMethods) Get(ctx context.Context, key string) (value, etag string, err error) {
+	response := m.conclaveClient.Send(ctx, "GET", "keys?key="+url.QueryEscape(key), "", nil)
 	if response.OK() {
 		return response.Body, response.ETag, nil
 	} else if response.Code == "key-not-found" {
 		return "", "", nil
 	}
-	return "", "", response.errWithin(ctx)
+	return "", "", response.conclaveErr(ctx)
 }
 
 // Put writes a key at most once. After an error, the write may have been applied.
-func (c *Client) Put(ctx context.Context, key, value string) error {
-	return c.Write(ctx, "PUT", "keys?key="+url.QueryEscape(key), value, nil).errWithin(ctx)
+func (m conclaveMethods) Put(ctx context.Context, key, value string) error {
+	return m.conclaveClient.Write(ctx, "PUT", "keys?key="+url.QueryEscape(key), value, nil).conclaveErr(ctx)
 }
 
 // ConclaveEntry is a key or a folder of a list.
@@ -363,7 +405,7 @@ func (c *Client) ListKeys(ctx context.Context, prefix, delimiter string) ([]Conc
 		if response.Code == "page-expired" && restarts < 2 {
 			entries, restarts = nil, restarts+1
 		} else if !response.OK() {
-			return nil, response.errWithin(ctx)
+			return nil, response.conclaveErr(ctx)
 		} else if err := json.Unmarshal([]byte(response.Body), &page); err != nil {
 			return nil, err
 		}
@@ -380,31 +422,45 @@ func (c *Client) ListKeys(ctx context.Context, prefix, delimiter string) ([]Conc
 
 // Register is RegisterWithTTL with a TTL of 30 seconds.
 func (c *Client) Register(ctx context.Context, key, value string) {
-	_ = c.RegisterWithTTL(ctx, key, value, 30*time.Second)
+	c.keepKey(ctx, key, value, "", 30*time.Second, 3*time.Second)
 }
 
 // RegisterWithTTL keeps a key until ctx ends, and then deletes it. It writes the key again if it is lost,
 // and returns an error only if ttl is invalid.
-func (c *Client) RegisterWithTTL(ctx context.Context, key, value string, ttl time.Duration) error {
+func (m conclaveMethods) RegisterWithTTL(ctx context.Context, key, value string, ttl time.Duration) error {
 	if err := conclaveCheckTTL(ttl); err != nil {
 		return err
 	}
-	query, etag := "?key="+url.QueryEscape(key), ""
-	for ; ctx.Err() == nil; conclaveSleep(ctx, min(ttl/3, 3*time.Second)) {
-		if etag != "" && c.sendWithin(ctx, ttl, 0, "POST", "renew"+query, "", Headers{"If-Match": etag}).OK() {
+	m.conclaveClient.keepKey(ctx, key, value, "", ttl, min(ttl/3, 3*time.Second))
+	return nil
+}
+
+func (c *Client) keepKey(ctx context.Context, key, value, etag string, ttl, interval time.Duration) {
+	for ; ctx.Err() == nil; conclaveSleep(ctx, interval) {
+		if etag != "" && c.renewKey(ctx, key, etag, ttl).OK() {
 			continue
 		}
-		route := fmt.Sprintf("keys%s&ttl=%d", query, ttl/time.Second)
-		if put := c.writeWithin(ctx, ttl, "PUT", route, value, nil); put.OK() {
+		if put := c.putExpiring(ctx, key, value, ttl, nil); put.OK() {
 			etag = put.ETag
 		} else if ctx.Err() == nil {
 			log.Print("cannot register: ", put.Body)
 		}
 	}
 	if etag != "" {
-		c.removeKey("keys"+query, Headers{"If-Match": etag}, ttl)
+		c.removeKey(key, etag, ttl)
 	}
-	return nil
+}
+
+func (c *Client) putExpiring(ctx context.Context, key, value string, ttl time.Duration, conditions Headers) Response {
+	return c.writeWithin(ctx, ttl, "PUT", fmt.Sprintf("keys?key=%s&ttl=%d", url.QueryEscape(key), ttl/time.Second), value, conditions)
+}
+
+func (c *Client) renewKey(ctx context.Context, key, etag string, ttl time.Duration) Response {
+	return c.sendWithin(ctx, ttl, 0, "POST", "renew?key="+url.QueryEscape(key), "", Headers{"If-Match": etag})
+}
+
+func (c *Client) removeKey(key, etag string, ttl time.Duration) {
+	c.conclaveRemove("keys?key="+url.QueryEscape(key), Headers{"If-Match": etag}, ttl)
 }
 
 func conclaveCheckTTL(ttl time.Duration) error {
@@ -414,8 +470,8 @@ func conclaveCheckTTL(ttl time.Duration) error {
 	return nil
 }
 
-// removeKey gives up after 5 to 60 seconds. The key then remains for its TTL, so a longer TTL gets more time.
-func (c *Client) removeKey(route string, headers Headers, ttl time.Duration) {
+// conclaveRemove gives up after 5 to 60 seconds. The key then remains for its TTL, so a longer TTL gets more time.
+func (c *Client) conclaveRemove(route string, headers Headers, ttl time.Duration) {
 	limit := min(max(ttl/6, 5*time.Second), time.Minute)
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
@@ -427,11 +483,21 @@ var ErrConclaveLockLost = fmt.Errorf("the lock was lost or released")
 
 // ConclaveLock is a lock from RunLocked or Campaign. Its writes are applied only while it is held.
 type ConclaveLock struct {
-	Key    string // The holder's key in the queue.
+	Key    string // The name of the lock.
 	Token  int64  // The fencing token, which is higher for each holder. It is the create revision of Key.
 	client *Client
 	held   context.Context
 	lose   func()
+}
+
+// conclaveQueueToken is a key in ConclaveLock.held. A field would break the programs that create a
+// ConclaveLock from five values.
+type conclaveQueueToken struct{}
+
+// QueueToken returns the fencing token that is ordered with those of the SDK and etcd's clients.
+func (l *ConclaveLock) QueueToken() int64 {
+	token, _ := l.held.Value(conclaveQueueToken{}).(int64)
+	return token
 }
 
 // Write is like Client.Write. If the lock is not held, the code of the response is lock-lost.
@@ -465,11 +531,12 @@ func (l *ConclaveLock) Delete(ctx context.Context, key string) error {
 // RunLocked waits for a lock until ctx ends, and holds it while work runs. As soon as another client may hold
 // it, the context of work is canceled with the cause ErrConclaveLockLost. The lock's value is HOST:PID.
 func (c *Client) RunLocked(ctx context.Context, key string, ttl time.Duration, work func(context.Context, *ConclaveLock) error) error {
-	return c.Campaign(ctx, key, "", ttl, work)
+	return conclaveMethods{c}.Campaign(ctx, key, "", ttl, work)
 }
 
 // Campaign is RunLocked with a value, which Leader reports while work runs.
-func (c *Client) Campaign(ctx context.Context, name, value string, ttl time.Duration, work func(context.Context, *ConclaveLock) error) error {
+func (m conclaveMethods) Campaign(ctx context.Context, name, value string, ttl time.Duration, work func(context.Context, *ConclaveLock) error) error {
+	c := m.conclaveClient
 	if err := conclaveCheckTTL(ttl); err != nil {
 		return err
 	}
@@ -477,35 +544,34 @@ func (c *Client) Campaign(ctx context.Context, name, value string, ttl time.Dura
 	rand.Read(id)
 	route := fmt.Sprintf("locks?key=%s&id=%x", url.QueryEscape(name), id)
 	host, _ := os.Hostname()
-	granted, err := c.acquireLock(ctx, route, cmp.Or(value, fmt.Sprint(host, ":", os.Getpid())), ttl)
+	granted, err := c.conclaveAcquire(ctx, route, cmp.Or(value, fmt.Sprint(host, ":", os.Getpid())), ttl)
 	if err != nil {
-		c.removeKey(route, nil, 0) // Leaves the queue. A caller that has given up gets the shortest delay.
+		c.conclaveRemove(route, nil, 0) // Leaves the queue. A caller that has given up gets the shortest delay.
 		return fmt.Errorf("cannot acquire the lock %s: %w", name, err)
 	}
-	defer c.removeKey(route, nil, ttl)
-	// The renewals outlast ctx, because work may still be running.
-	held, endHold := context.WithCancel(context.Background())
-	ctx, cancel := context.WithCancelCause(ctx)
-	lock := &ConclaveLock{client: c, held: held, lose: func() { endHold(); cancel(ErrConclaveLockLost) }}
-	defer lock.lose()
-	key, token, _ := strings.Cut(granted.lock, "@")
-	lock.Key, _ = url.PathUnescape(key)
-	if _, err := fmt.Sscan(token, &lock.Token); err != nil {
-		return fmt.Errorf("cannot acquire the lock %s: Conclave-Lock is invalid: %q", name, granted.lock)
+	defer c.conclaveRemove(route, nil, ttl)
+	var token, queueToken int64
+	if _, err := fmt.Sscan(strings.Trim(granted.ETag, `W/"`)+" "+granted.conclaveToken, &token, &queueToken); err != nil {
+		return fmt.Errorf("cannot acquire the lock %s: a proxy has removed the header ETag or Conclave-Fencing-Token", name)
 	}
-	go lock.renew(route+"&token="+token, granted.expiry, ttl)
+	// The renewals outlast ctx, because work may still be running.
+	held, endHold := context.WithCancel(context.WithValue(context.Background(), conclaveQueueToken{}, queueToken))
+	ctx, cancel := context.WithCancelCause(ctx)
+	lock := &ConclaveLock{name, token, c, held, func() { endHold(); cancel(ErrConclaveLockLost) }}
+	defer lock.lose()
+	go lock.renew(fmt.Sprint(route, "&token=", queueToken), granted.conclaveExpiry, ttl)
 	return work(ctx, lock)
 }
 
-// acquireLock repeats one request. The server keeps the place in the queue for one TTL, and each request
+// conclaveAcquire repeats one request. The server keeps the place in the queue for one TTL, and each request
 // resumes there. A wait lasts a third of the TTL, which leaves time to move away from a frozen server.
 // The first is shorter, so that a frozen server does not delay a free lock by a whole wait.
-func (c *Client) acquireLock(ctx context.Context, route, value string, ttl time.Duration) (Response, error) {
+func (c *Client) conclaveAcquire(ctx context.Context, route, value string, ttl time.Duration) (Response, error) {
 	longWait := min(max(ttl/3, time.Second), 30*time.Second)
 	for wait, delay := time.Second, conclaveFirstDelay; ctx.Err() == nil; wait = longWait {
 		limits := fmt.Sprintf("&ttl=%d&wait=%d", ttl/time.Second, wait/time.Second)
 		switch last := c.sendWithin(ctx, ttl, wait, "PUT", route+limits, value, nil); {
-		case last.OK() && time.Now().Before(last.expiry):
+		case last.OK() && time.Now().Before(last.conclaveExpiry):
 			return last, nil
 		case last.Code == "lock-held":
 		case last.OK() || last.temporary() || last.Code == "lock-lost": // A lost place is taken again at the end.
@@ -525,7 +591,7 @@ func (l *ConclaveLock) renew(route string, expiry time.Time, ttl time.Duration) 
 	for l.held.Err() == nil {
 		conclaveSleep(l.held, time.Until(expiry)-ttl/3*2)
 		if last := l.client.sendWithin(l.held, ttl, 0, "POST", route, "", nil); last.OK() {
-			expiry = last.expiry
+			expiry = last.conclaveExpiry
 			timer.Reset(time.Until(expiry))
 		} else if !last.temporary() {
 			return
@@ -534,26 +600,26 @@ func (l *ConclaveLock) renew(route string, expiry time.Time, ttl time.Duration) 
 }
 
 // Leader returns the value of an election's leader or a lock's holder, and whether there is one.
-func (c *Client) Leader(ctx context.Context, name string) (value string, exists bool, err error) {
-	response := c.Send(ctx, "GET", "locks?key="+url.QueryEscape(name), "", nil)
+func (m conclaveMethods) Leader(ctx context.Context, name string) (value string, exists bool, err error) {
+	response := m.conclaveClient.Send(ctx, "GET", "locks?key="+url.QueryEscape(name), "", nil)
 	if response.OK() {
 		return response.Body, true, nil
 	} else if response.Code == "key-not-found" {
 		return "", false, nil
 	}
-	return "", false, response.errWithin(ctx)
+	return "", false, response.conclaveErr(ctx)
 }
 
 // FollowLeader calls changed with the result of Leader, and again after each change, until ctx ends. It
 // outlasts outages, and can skip a leader whose term was short.
-func (c *Client) FollowLeader(ctx context.Context, name string, changed func(value string, exists bool)) error {
+func (m conclaveMethods) FollowLeader(ctx context.Context, name string, changed func(value string, exists bool)) error {
 	var wait time.Duration
 	for known := (Headers{}); ctx.Err() == nil; {
 		route := "locks?key=" + url.QueryEscape(name)
 		if wait > 0 {
 			route += fmt.Sprintf("&wait=%d", wait/time.Second)
 		}
-		switch last := c.sendWithin(ctx, time.Hour, wait, "GET", route, "", known); {
+		switch last := m.conclaveClient.sendWithin(ctx, time.Hour, wait, "GET", route, "", known); {
 		case last.temporary() || last.Status == 304:
 			continue
 		case last.OK():
@@ -578,11 +644,11 @@ func (c *Client) Follow(prefix string, changed func(map[string]string)) error {
 // FollowWithStaleness also calls onStale with true when the last keys may be out of date, and with false when
 // changes arrive again.
 func (c *Client) FollowWithStaleness(prefix string, changed func(map[string]string), onStale func(bool)) error {
-	return c.FollowContext(context.Background(), prefix, changed, onStale)
+	return conclaveMethods{c}.FollowContext(context.Background(), prefix, changed, onStale)
 }
 
 // FollowContext is like FollowWithStaleness, but returns the error of ctx when that ends. onStale may be nil.
-func (c *Client) FollowContext(ctx context.Context, prefix string, changed func(map[string]string), onStale func(bool)) error {
+func (m conclaveMethods) FollowContext(ctx context.Context, prefix string, changed func(map[string]string), onStale func(bool)) error {
 	draft, lastID, isStale := map[string]string{}, "", false
 	setStale := func(value bool) {
 		if isStale != value && onStale != nil {
@@ -594,7 +660,7 @@ func (c *Client) FollowContext(ctx context.Context, prefix string, changed func(
 		// Heartbeats arrive every 10 seconds, so a longer silence is a dead connection.
 		stream, cancel := context.WithCancelCause(ctx)
 		silence := time.AfterFunc(25*time.Second, func() { cancel(os.ErrDeadlineExceeded) })
-		response := c.attempt(stream, "GET", "events?prefix="+url.QueryEscape(prefix), "", Headers{"Last-Event-ID": lastID}, func(body io.Reader) {
+		response := m.conclaveClient.attempt(stream, "GET", "events?prefix="+url.QueryEscape(prefix), "", Headers{"Last-Event-ID": lastID}, func(body io.Reader) {
 			lines, event := bufio.NewReader(body), map[string]string{}
 			for line, err := lines.ReadString('\n'); err == nil; line, err = lines.ReadString('\n') {
 				silence.Reset(25 * time.Second)

@@ -12,6 +12,7 @@ import os
 import random
 import socket
 import ssl
+import string
 import threading
 import time
 import uuid
@@ -20,7 +21,7 @@ from collections.abc import Callable, Generator, Iterable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager, suppress
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from typing import Any, NamedTuple, Union
-from urllib.parse import unquote, unquote_to_bytes, urlencode, urlsplit
+from urllib.parse import quote, unquote, urlencode, urljoin, urlsplit
 from urllib.request import getproxies, proxy_bypass
 
 _Data = Union[str, bytes]
@@ -32,6 +33,8 @@ TIME_PROBE = {"Write-Id": "ffffffff-ffff-7fff-bfff-ffffffffffff", "If-Match": '"
 _IDLE_MAX = 16  # Enough for a typical thread pool. Further connections are closed after use.
 _IDLE_SECONDS = 60  # Below the time after which load balancers and NAT silently drop a connection.
 _FAILED_ADDRESSES_MAX = 64  # More than the gateways of one cluster.
+_REDIRECTS_MAX = 10  # As in urllib.
+_USER_AGENT = {"User-Agent": "conclave-python"}  # Some firewalls reject a request without one.
 
 
 class Response(NamedTuple):
@@ -60,7 +63,10 @@ class LockLost(Error):
 
 class Lock:
     """A lock from Client.lock or Client.campaign. The event `lost` is set as soon as another client may
-    hold it. `key` is the holder's key in the queue, and the fencing `token` is its create revision."""
+    hold it. `key` is the lock's name, and the fencing `token` is the create revision of that key.
+    `queue_token` is the fencing token that is ordered with those of the SDK and etcd's clients."""
+
+    queue_token: int = 0  # Only Client sets it.
 
     def __init__(self, client: Client, key: _Text, token: int) -> None:
         self.key, self.token, self.lost, self._client = key, token, threading.Event(), client
@@ -210,9 +216,10 @@ class Client:
         until = math.inf if timeout is None else time.monotonic() + timeout
         try:
             granted = self._acquire(query, value or f"{socket.gethostname()}:{os.getpid()}", ttl, until)
-            encoded, _, token = granted.headers["Conclave-Lock"].rpartition("@")
-            ticket = unquote_to_bytes(encoded)
-            lock = Lock(self, ticket.decode() if isinstance(key, str) else ticket, int(token))
+            if not granted.headers["ETag"]:
+                raise Error(501, "a proxy has removed the header ETag")
+            lock = Lock(self, key, int(granted.headers["ETag"].strip('W/"')))
+            lock.queue_token = int(granted.headers["Conclave-Fencing-Token"])
             threading.Thread(target=self._hold, args=(lock, query, ttl, granted), daemon=True).start()
             yield lock
         finally:
@@ -268,7 +275,7 @@ class Client:
 
     def _hold(self, lock: Lock, query: Mapping[str, Any], ttl: int, granted: Response) -> None:
         """A timer signals the end of the TTL, because a renewal can block."""
-        query = {**query, "token": lock.token}
+        query = {**query, "token": lock.queue_token}
         while not lock.lost.wait(_expiry(granted) - ttl * 2 / 3 - time.monotonic()):
             timer = threading.Timer(_expiry(granted) - time.monotonic(), lock.lost.set)
             timer.start()
@@ -350,9 +357,10 @@ class Client:
         """Tries all endpoints within half of ttl, in case some are frozen. Each further round waits twice as
         long, in case all are slow."""
         until, count = until or time.monotonic() + self._retry_seconds, max(2, len(self._endpoints))
-        timeout, delays, attempt, outdated = min(ttl / 2 / count, 10), _delays(ttl), 0, 0
+        timeout, delays, attempt = min(ttl / 2 / count, 10), _delays(ttl), 0
+        outdated: list[int] = []  # The endpoints of the latest consecutive responses without the route.
         while True:
-            sent, attempt = time.monotonic(), attempt + 1
+            sent, attempt, current = time.monotonic(), attempt + 1, self._current
             try:
                 with self._open(
                     method, route, query, headers, body, timeout + query.get("wait", 0)
@@ -364,12 +372,12 @@ class Client:
                     return Response(error.status, {"ETag": None}, b"", sent)
                 if "writeIdTime" in error.fields:
                     self._offset_ms = error.fields["writeIdTime"] - _monotonic_ms()
-                if _is_outdated(route, error):  # During an upgrade, another server may have the route.
-                    outdated += 1
-                    if outdated == count:
-                        message = "locks and elections need Conclave 0.7 or later; upgrade the servers"
-                        raise Error(404, json.dumps({**error.fields, "message": message})) from None
-                elif not error.is_temporary or time.monotonic() > until:
+                # During an upgrade, another server may have the route. For a renewal, one has had it.
+                outdated = [*outdated, current] if _is_outdated(route, error) and method != "POST" else []
+                if len(outdated) >= count and len(set(outdated)) == len(self._endpoints):
+                    message = "locks and elections need Conclave 0.7 or later; upgrade the servers"
+                    raise Error(404, json.dumps({**error.fields, "message": message})) from None
+                if not error.is_temporary or (time.monotonic() > until and not 0 < len(outdated) < count):
                     raise
             if attempt % count == 0:
                 timeout = min(2 * timeout, 10)
@@ -390,16 +398,22 @@ class Client:
         endpoint, path = self._endpoints[current], f"/api/{route}?{urlencode(query)}"
         try:
             login = self._login()
-            request = (method, path, None if body is None else _bytes(body), {**login, **headers})
-            with self._connections.exchange(endpoint, request, timeout) as (response, avoid):
-                if response.status // 100 == 2:
-                    self._was_accepted = True
-                    yield response
-                    return
-                error = Error(response.status, response.read().decode(errors="replace"))
-                # Other temporary errors keep the connection, because a handshake would add to an overload.
-                if (error.is_temporary and error.status >= 500) or _is_outdated(route, error):
-                    avoid()
+            headers, base = {**_USER_AGENT, **login, **headers}, endpoint
+            for redirects in range(_REDIRECTS_MAX + 1):
+                request = (method, path, None if body is None else _bytes(body), headers)
+                with self._connections.exchange(base, request, timeout, redirects == 0) as (response, avoid):
+                    if response.status // 100 == 2:
+                        self._was_accepted = True
+                        yield response
+                        return
+                    error = Error(response.status, response.read().decode(errors="replace"))
+                    error.is_temporary |= _is_outdated(route, error)
+                    # After 408 and 429, the connection remains, because a handshake would add to an overload.
+                    if error.is_temporary and error.status not in (408, 429):
+                        avoid()
+                if method != "GET" or not (target := _redirect_of(response, base + path)):
+                    break
+                base, path = target
             if self._login_file and error.status in (401, 403):  # The file has changed, or may change soon.
                 error.is_temporary = login != self._login() or (error.status == 401 and self._was_accepted)
         except (OSError, HTTPException) as cause:
@@ -408,7 +422,7 @@ class Client:
             if not isinstance(cause, socket.timeout):
                 with suppress(OSError):
                     self._connections.load_certificates()
-        if error.is_temporary or _is_outdated(route, error):
+        if error.is_temporary:
             log.warning("%s: %s", endpoint, error)
             if self._current == current:  # Another thread may already have found a working endpoint.
                 self._current = (current + 1) % len(self._endpoints)
@@ -455,13 +469,18 @@ class _Connections:
 
     @contextmanager
     def exchange(
-        self, endpoint: str, request: tuple[str, str, bytes | None, dict[str, str]], timeout: float
+        self,
+        endpoint: str,
+        request: tuple[str, str, bytes | None, dict[str, str]],
+        timeout: float,
+        is_pooled: bool,
     ) -> Iterator[tuple[HTTPResponse, Callable[[], None]]]:
-        """Yields the response, and a function that moves later requests away from its server."""
+        """Yields the response, and a function that moves later requests away from its server. The targets
+        of redirects are not pooled, because their number is unbounded."""
         method, path, body, headers = request
         # Only renewals use POST. They have their own connections, so that other requests cannot force them
         # into a handshake. A forked process must not use the connections of its parent.
-        idle = self._idle.setdefault((os.getpid(), endpoint, method == "POST"), [])
+        idle = self._idle.setdefault((os.getpid(), endpoint, method == "POST"), []) if is_pooled else []
         reused = _take(idle)
         connection = reused or self._connect(endpoint, timeout)
 
@@ -493,7 +512,7 @@ class _Connections:
             avoid()
             raise
         finally:
-            if is_reusable and len(idle) < _IDLE_MAX:
+            if is_pooled and is_reusable and len(idle) < _IDLE_MAX:
                 idle.append((connection, time.monotonic()))
             else:
                 connection.http.close()
@@ -563,6 +582,15 @@ def _close_all(idle: list[tuple[_Connection, float]]) -> None:
 
 def _is_outdated(route: str, error: Error) -> bool:
     return route == "locks" and error.code == "route-not-found"
+
+
+def _redirect_of(response: HTTPResponse, url: str) -> tuple[str, str] | None:
+    """Returns the origin and the path with its query."""
+    if response.status not in (301, 302, 303, 307, 308) or not response.headers["Location"]:
+        return None
+    target = urlsplit(urljoin(url, quote(response.headers["Location"], string.punctuation, "latin-1")))
+    path = (target.path or "/") + (target.query and f"?{target.query}")
+    return (f"{target.scheme}://{target.netloc}", path) if target.scheme in ("http", "https") else None
 
 
 def _expiry(granted: Response) -> float:

@@ -232,11 +232,7 @@ async function checkHolders(site: Site): Promise<void> {
   }
   const { revision } = await site.admin.kv.put('jobs/last', '');
   const history = new History();
-  const changes = await changesUpTo(site, revision, 'jobs/');
-  // The drivers write elsewhere, because a key next to a ticket would join the queue.
-  history.checkFencing(
-    changes.map((one) => ({ ...one, key: one.key.replace('jobs/writes/', '') })),
-  );
+  history.checkFencing(await changesUpTo(site, revision, 'jobs/'));
   expect(history.violations).toEqual([]);
 }
 

@@ -8,11 +8,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -52,7 +58,7 @@ func respond(status int, body string, headers ...string) reply {
 func reject(status int, code string) reply { return respond(status, `{"code":"`+code+`"}`) }
 
 func grant(ttl string) reply {
-	return respond(204, "", "Conclave-TTL", ttl, "Conclave-Lock", "a%20b/id@7")
+	return respond(204, "", "Conclave-TTL", ttl, "Conclave-Fencing-Token", "7", "ETag", `W/"9"`)
 }
 
 func frozen(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
@@ -63,6 +69,8 @@ func canceling(cancel func()) reply {
 }
 
 var done, clusterTime = respond(204, ""), respond(409, `{"writeIdTime":1800000000000}`)
+
+var outdated = reject(404, "route-not-found")
 
 type request struct {
 	*http.Request
@@ -139,7 +147,7 @@ func TestFreeLockTakesTwoRequestsAndNamesItsHolder(t *testing.T) {
 	s := serve(t, grant("600"), done, grant("600"))
 	client, ctx, _ := connect(t, s.URL)
 	expect(t, client.RunLocked(ctx, "a b", longTTL, func(ctx context.Context, lock *ConclaveLock) error {
-		expect(t, []any{lock.Key, lock.Token}, "[a b/id 7]")
+		expect(t, []any{lock.Key, lock.Token, lock.QueueToken()}, "[a b 9 7]")
 		return ctx.Err()
 	}), nil)
 	expect(t, client.Campaign(ctx, "a b", "me", longTTL, idle), nil)
@@ -147,6 +155,22 @@ func TestFreeLockTakesTwoRequestsAndNamesItsHolder(t *testing.T) {
 	expect(t, s.methods(), "PUT DELETE PUT DELETE")
 	expect(t, s.each(func(r request) string { return r.body }), []any{fmt.Sprint(host, ":", os.Getpid()), "", "me", ""})
 	expect(t, len(slices.Compact(s.parameter("id"))), 2)
+}
+
+func TestWriteIsGuardedByTheNameAndItsRevision(t *testing.T) {
+	s := serve(t, grant("600"), clusterTime)
+	client, ctx, _ := connect(t, s.URL)
+	expect(t, client.RunLocked(ctx, "a b", longTTL, func(ctx context.Context, lock *ConclaveLock) error {
+		return lock.Put(ctx, "k", "v")
+	}), nil)
+	expect(t, s.parameter("lock")[2], "a b@9")
+}
+
+func TestGrantWithoutATokenIsReleased(t *testing.T) {
+	s := serve(t, respond(204, "", "Conclave-TTL", "600", "Conclave-Fencing-Token", "7"))
+	client, ctx, _ := connect(t, s.URL)
+	expect(t, strings.Contains(fmt.Sprint(client.RunLocked(ctx, "a", longTTL, idle)), "ETag"), true)
+	expect(t, s.methods(), "PUT DELETE")
 }
 
 func TestWaiterKeepsItsIDOnEveryServer(t *testing.T) {
@@ -186,7 +210,7 @@ func TestRejectedRenewalEndsTheLock(t *testing.T) {
 }
 
 func TestOlderServerIsAnErrorUnlessAnotherHasTheRoute(t *testing.T) {
-	old := httptest.NewServer(reject(404, "route-not-found"))
+	old := httptest.NewServer(outdated)
 	defer old.Close()
 	client, ctx, _ := connect(t, old.URL)
 	_, _, err := client.Leader(ctx, "a")
@@ -195,6 +219,25 @@ func TestOlderServerIsAnErrorUnlessAnotherHasTheRoute(t *testing.T) {
 	}
 	client, ctx, _ = connect(t, old.URL, serve(t, grant("600")).URL)
 	expect(t, client.RunLocked(ctx, "a", longTTL, idle), nil)
+}
+
+func TestFailureOfTheNewerServerIsNotAMissingRoute(t *testing.T) {
+	failure, leader := reject(503, "unavailable"), respond(200, "me")
+	for _, urls := range [][]string{
+		{serve(t, outdated, outdated).URL, serve(t, failure, leader).URL},
+		{serve(t, outdated, failure, outdated, leader).URL},
+	} {
+		client, ctx, _ := connect(t, urls...)
+		value, _, err := client.Leader(ctx, "a")
+		expect(t, []any{value, err}, []any{"me", nil})
+	}
+}
+
+func TestRenewalOutlastsOlderServers(t *testing.T) {
+	s := serve(t, grant("300"), outdated, outdated, reject(409, "lock-lost"))
+	client, ctx, _ := connect(t, s.URL)
+	expect(t, client.RunLocked(ctx, "a", longTTL, untilLost), ErrConclaveLockLost)
+	expect(t, s.methods(), "PUT POST POST POST DELETE")
 }
 
 func TestFollowerReceivesEachLeaderOnce(t *testing.T) {
@@ -259,10 +302,85 @@ func TestFailureMovesRequestsToAnotherAddressOfTheName(t *testing.T) {
 		_, port, _ := net.SplitHostPort(first.Listener.Addr().String())
 		second := serveAt(t, "127.0.0.2:"+port, grant("600"))
 		client, ctx, _ := connect(t, "http://gateways.test:"+port)
-		client.lookUp = func(context.Context, string) ([]string, error) {
-			return []string{"127.0.0.1", "127.0.0.2"}, nil
-		}
+		dialed := resolve(client)
 		expect(t, client.RunLocked(ctx, "a", 2*time.Second, idle), nil)
 		expect(t, []string{first.methods(), second.methods()}, []string{"PUT", "PUT DELETE"})
+		expect(t, []string{<-dialed, <-dialed}, "[gateways.test 127.0.0.2]")
 	}
+}
+
+func TestNameIsDialedWhileNoneOfItsAddressesHasFailed(t *testing.T) {
+	failing := serve(t, reject(503, "unavailable"))
+	client, ctx, _ := connect(t, failing.URL, strings.Replace(serve(t).URL, "127.0.0.1", "gateways.test", 1))
+	dialed := resolve(client)
+	expect(t, client.Send(ctx, "GET", "keys/a", "", nil).Status, 204)
+	expect(t, []string{<-dialed, <-dialed}, "[127.0.0.1 gateways.test]")
+}
+
+// resolve gives gateways.test two addresses, and returns the hosts that the client dials.
+func resolve(client *Client) <-chan string {
+	dialed, connect := make(chan string, 100), client.conclaveDialer.connect
+	client.conclaveDialer.lookUp = func(context.Context, string) ([]string, error) {
+		return []string{"127.0.0.1", "127.0.0.2"}, nil
+	}
+	client.conclaveDialer.connect = func(ctx context.Context, network, address string) (net.Conn, error) {
+		host, _, _ := net.SplitHostPort(address)
+		dialed <- host
+		return connect(ctx, network, strings.Replace(address, "gateways.test", "127.0.0.1", 1))
+	}
+	return dialed
+}
+
+func TestClientThatAProgramHasBuiltRenewsWithItsTransport(t *testing.T) {
+	s := serve(t, grant("300"), reject(409, "lock-lost"))
+	proxy, _ := url.Parse(s.URL)
+	direct := serve(t)
+	client := &Client{http: http.Client{Transport: &http.Transport{Proxy: http.ProxyURL(proxy)}}, endpoints: []string{direct.URL}}
+	_, ctx, _ := connect(t)
+	expect(t, client.RunLocked(ctx, "a", longTTL, untilLost), ErrConclaveLockLost)
+	expect(t, s.methods(), "PUT POST DELETE")
+}
+
+// A program adds a method for each field and method in the file that release 0.6 did not have.
+func TestProgramCanDeclareEveryNewName(t *testing.T) {
+	released := strings.Fields(`Status ETag Body Code WriteIDTime sent awaitsLogin OK err temporary
+		http endpoints current start startMs accepted readLogin attempt Send sendWithin Write writeWithin ListKeys
+		Register keepKey putExpiring renewKey removeKey RunLocked Follow FollowWithStaleness
+		Key Token client held lose renew Delete Value Revision Headers Response Client NewClient _`)
+	source, err := os.ReadFile("conclave.go")
+	expect(t, err, nil)
+	file, err := parser.ParseFile(token.NewFileSet(), "", source, 0)
+	expect(t, err, nil)
+	var names []string
+	ast.Inspect(file, func(node ast.Node) bool {
+		switch node := node.(type) {
+		case *ast.FuncDecl:
+			names = append(names, node.Name.Name)
+			return false
+		case *ast.Field:
+			for _, name := range node.Names {
+				names = append(names, name.Name)
+			}
+			return false
+		}
+		return true
+	})
+	slices.Sort(names)
+	program := "package conclave\nvar _ = ConclaveLock{``, 0, nil, nil, nil}\n"
+	for _, name := range slices.Compact(names) {
+		if slices.Contains(released, name) || strings.HasPrefix(name, "conclave") {
+			continue
+		}
+		program += fmt.Sprintf("func %s() {}\nfunc (*Client) %[1]s() {}\nfunc (Response) %[1]s() {}\n", name)
+		if name != "Put" && name != "QueueToken" {
+			program += fmt.Sprintf("func (*ConclaveLock) %s() {}\n", name)
+		}
+	}
+	expect(t, strings.Contains(program, "Campaign") && strings.Contains(program, "dial"), true)
+	build := exec.Command("go", "build", "conclave.go", "program.go")
+	build.Dir = t.TempDir()
+	expect(t, os.WriteFile(filepath.Join(build.Dir, "conclave.go"), source, 0o600), nil)
+	expect(t, os.WriteFile(filepath.Join(build.Dir, "program.go"), []byte(program), 0o600), nil)
+	output, err := build.CombinedOutput()
+	expect(t, []any{string(output), err}, []any{"", nil})
 }

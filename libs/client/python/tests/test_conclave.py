@@ -23,8 +23,15 @@ def error(status, code):
     return status, {}, json.dumps({"code": code})
 
 
-def grant(ttl=600):
-    return 204, {"Conclave-TTL": ttl, "Conclave-Lock": "a%20b/id@7"}, ""
+def grant(ttl=600, etag='"9"'):
+    return 204, {"Conclave-TTL": ttl, "Conclave-Fencing-Token": 7, **({"ETag": etag} if etag else {})}, ""
+
+
+def redirect(location, status=307):
+    return status, {"Location": location}, ""
+
+
+OUTDATED = error(404, "route-not-found")
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -88,13 +95,26 @@ class Locks(Case):
     def test_a_free_lock_takes_two_requests_and_names_its_holder(self):
         server = self.serve(grant(), DONE, grant())
         with self.client(server).lock("a b") as lock:
-            self.assertEqual((lock.key, lock.token, lock.lost.is_set()), ("a b/id", 7, False))
+            self.assertEqual((lock.key, lock.token, lock.lost.is_set()), ("a b", 9, False))
         self.assertTrue(lock.lost.is_set())
         self.assertEqual(methods(server), "PUT DELETE")
         self.assertEqual(server.requests[0].body.decode(), f"{socket.gethostname()}:{os.getpid()}")
         with self.client(server).campaign("a b", "me"):
             self.assertEqual(server.requests[2].body, b"me")
         self.assertNotEqual(server.requests[0].query["id"], server.requests[2].query["id"])
+
+    def test_a_write_is_guarded_by_the_name_and_its_revision(self):
+        server = self.serve(grant(etag='W/"9"'), (409, {}, '{"writeIdTime":1800000000000}'))
+        with self.client(server).lock(b"a b") as lock:
+            self.assertEqual((lock.key, lock.token, lock.queue_token), (b"a b", 9, 7))
+            lock.put("k", "v")
+        self.assertEqual(server.requests[2].query["lock"], "a b@9")
+
+    def test_a_grant_without_a_token_is_released(self):
+        server = self.serve(grant(etag=None))
+        with self.assertRaisesRegex(conclave.Error, "ETag"), self.client(server).lock("a"):
+            self.fail("held")
+        self.assertEqual(methods(server), "PUT DELETE")
 
     def test_a_waiter_keeps_its_id_on_every_server(self):
         first = self.serve(error(423, "lock-held"), error(503, "unavailable"))
@@ -132,12 +152,31 @@ class Locks(Case):
         self.assertEqual(server.requests[1].query["token"], "7")
 
     def test_an_older_server_is_an_error_unless_another_has_the_route(self):
-        old = self.serve(*[error(404, "route-not-found")] * 9)
+        old = self.serve(*[OUTDATED] * 9)
         with self.assertRaisesRegex(conclave.Error, "0.7 or later"), self.client(old).lock("a"):
             self.fail("held")
         self.assertRaisesRegex(conclave.Error, "0.7 or later", self.client(old).leader, "a")
         with self.client(old, self.serve(grant())).lock("a") as lock:
-            self.assertEqual(lock.token, 7)
+            self.assertEqual(lock.token, 9)
+
+    def test_a_failure_of_the_newer_server_is_not_a_missing_route(self):
+        failing = (error(503, "unavailable"), (200, {}, "me"))
+        client = self.client(self.serve(OUTDATED, OUTDATED), self.serve(*failing))
+        self.assertEqual(client.leader("a"), "me")
+        balancer = self.serve(OUTDATED, failing[0], OUTDATED, failing[1])
+        self.assertEqual(self.client(balancer).leader("a"), "me")
+
+    def test_an_older_server_counts_once_if_another_thread_returns_to_it(self):
+        client = self.client(self.serve(OUTDATED, OUTDATED), self.serve((200, {}, "me")))
+        moves = [0]
+        with mock.patch("time.sleep", lambda _: moves and setattr(client, "_current", moves.pop())):
+            self.assertEqual(client.leader("a"), "me")
+
+    def test_a_renewal_outlasts_older_servers(self):
+        server = self.serve(grant(300), OUTDATED, OUTDATED, error(409, "lock-lost"))
+        with self.client(server).lock("a", ttl=600) as lock:
+            self.assertTrue(lock.lost.wait(HANG_SECONDS))
+        self.assertEqual(methods(server), "PUT POST POST POST DELETE")
 
     def test_a_follower_receives_each_leader_once(self):
         none, same = error(404, "key-not-found"), (304, {}, "")
@@ -213,7 +252,27 @@ class Connections(Case):
         self.assertEqual(methods(server), "GET")
 
 
-class Compatibility(unittest.TestCase):
+class Compatibility(Case):
+    def test_a_get_follows_redirects_with_its_headers(self):
+        target = self.serve(redirect("c?d=e f", 301), (200, {"ETag": "1"}, "v"))
+        first = self.serve(redirect(f"{target.url}/a/b"))
+        client = conclave.Client({"ENDPOINTS": first.url, "LOGIN": "a:b"})
+        self.assertEqual(client.get("k"), (b"v", "1"))
+        self.assertEqual([one.path for one in target.requests], ["/a/b", "/a/c?d=e%20f"])
+        for one in first.requests + target.requests:
+            self.assertEqual(one.headers["Authorization"], "Basic YTpi")
+            self.assertEqual(one.headers["User-Agent"], "conclave-python")
+
+    def test_other_redirects_are_errors(self):
+        loop = self.serve(*[redirect("/again")] * 20)
+        self.assertRaisesRegex(conclave.Error, "307", self.client(loop).get, "k")
+        self.assertEqual(len(loop.requests), 11)
+        server = self.serve(redirect("/a"), redirect("file:///a"), (307, {}, ""))
+        self.assertRaisesRegex(conclave.Error, "307", self.client(server).renew, "k", "1")
+        for _ in range(2):
+            self.assertRaisesRegex(conclave.Error, "307", self.client(server).get, "k")
+        self.assertEqual(methods(server), "POST GET GET")
+
     def test_the_signatures_of_release_0_6_remain(self):
         released = {
             conclave.Client.get: "key",

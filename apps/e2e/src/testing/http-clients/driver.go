@@ -25,11 +25,11 @@ func check(err error) {
 func compete() {
 	for {
 		check(client.RunLocked(background, lockKey, 2*time.Second, func(_ context.Context, lock *ConclaveLock) error {
-			key := fmt.Sprint("jobs/writes/", lock.Key, ".fenced/", lock.Token)
+			key := fmt.Sprint(lockKey, ".fenced/", lock.Token)
 			err := lock.Put(background, key, "")
 			time.Sleep(500 * time.Millisecond)
 			// The original would reject the delete itself after a loss, without a request to the server.
-			unaware := &ConclaveLock{lock.Key, lock.Token, client, background, func() {}}
+			unaware := &ConclaveLock{lockKey, lock.Token, client, background, func() {}}
 			if unaware.Delete(background, key) == nil && err == nil {
 				fmt.Println("wrote")
 			}
@@ -59,7 +59,7 @@ func lose() {
 		if errors.Is(client.RunLocked(limited, lockKey, 30*time.Second, nil), context.DeadlineExceeded) {
 			fmt.Println("timeout")
 		}
-		client.Write(ctx, "DELETE", "keys/"+lock.Key, "", nil)
+		client.Write(ctx, "DELETE", "keys/"+lockKey, "", nil)
 		client.Write(ctx, "PUT", "keys/"+lockKey, "successor", nil)
 		if lock.Put(ctx, "jobs/late", "") == ErrConclaveLockLost {
 			fmt.Println("rejected", context.Cause(ctx) == ErrConclaveLockLost)

@@ -14,10 +14,9 @@ def compete():
     """Ignores the signal of a loss, so that only the lock's writes protect the key."""
     while True:
         with client.lock(LOCK, ttl=2) as lock, suppress(conclave.Error):
-            key = f"jobs/writes/{lock.key}.fenced/{lock.token}"
-            lock.put(key, "")
+            lock.put(f"{LOCK}.fenced/{lock.token}", "")
             time.sleep(0.5)
-            conclave.Lock(client, lock.key, lock.token).delete(key)
+            conclave.Lock(client, LOCK, lock.token).delete(f"{LOCK}.fenced/{lock.token}")
             report("wrote")
 
 
@@ -37,7 +36,7 @@ def lose():
                 report("held twice")
         except TimeoutError:
             report("timeout")
-        client.delete(lock.key)
+        client.delete(LOCK)
         client.put(LOCK, "successor")
         try:
             lock.put("jobs/late", "")
