@@ -31,6 +31,7 @@ import (
 	"os"
 	conclaveslices "slices"
 	"strings"
+	conclavesync "sync"
 	"sync/atomic"
 	"time"
 )
@@ -549,7 +550,8 @@ func (m conclaveMethods) Campaign(ctx context.Context, name, value string, ttl t
 		c.conclaveRemove(route, nil, 0) // Leaves the queue. A caller that has given up gets the shortest delay.
 		return fmt.Errorf("cannot acquire the lock %s: %w", name, err)
 	}
-	defer c.conclaveRemove(route, nil, ttl)
+	release := conclavesync.OnceFunc(func() { c.conclaveRemove(route, nil, ttl) })
+	defer release()
 	var token, queueToken int64
 	if _, err := fmt.Sscan(strings.Trim(granted.ETag, `W/"`)+" "+granted.conclaveToken, &token, &queueToken); err != nil {
 		return fmt.Errorf("cannot acquire the lock %s: a proxy has removed the header ETag or Conclave-Fencing-Token", name)
@@ -559,7 +561,11 @@ func (m conclaveMethods) Campaign(ctx context.Context, name, value string, ttl t
 	ctx, cancel := context.WithCancelCause(ctx)
 	lock := &ConclaveLock{name, token, c, held, func() { endHold(); cancel(ErrConclaveLockLost) }}
 	defer lock.lose()
-	go lock.renew(fmt.Sprint(route, "&token=", queueToken), granted.conclaveExpiry, ttl)
+	go func() {
+		if lock.renew(fmt.Sprint(route, "&token=", queueToken), granted.conclaveExpiry, ttl) == "lock-lost" {
+			release() // If only NAME was deleted, the ticket would block the queue.
+		}
+	}()
 	return work(ctx, lock)
 }
 
@@ -583,8 +589,9 @@ func (c *Client) conclaveAcquire(ctx context.Context, route, value string, ttl t
 	return Response{}, ctx.Err()
 }
 
-// renew signals the end of the TTL with a timer, because a renewal can block.
-func (l *ConclaveLock) renew(route string, expiry time.Time, ttl time.Duration) {
+// renew signals the end of the TTL with a timer, because a renewal can block. It returns the code of a
+// rejection.
+func (l *ConclaveLock) renew(route string, expiry time.Time, ttl time.Duration) string {
 	defer l.lose()
 	timer := time.AfterFunc(time.Until(expiry), l.lose)
 	defer timer.Stop()
@@ -594,9 +601,10 @@ func (l *ConclaveLock) renew(route string, expiry time.Time, ttl time.Duration) 
 			expiry = last.conclaveExpiry
 			timer.Reset(time.Until(expiry))
 		} else if !last.temporary() {
-			return
+			return last.Code
 		}
 	}
+	return ""
 }
 
 // Leader returns the value of an election's leader or a lock's holder, and whether there is one.

@@ -214,19 +214,30 @@ class Client:
             raise ValueError(f"ttl must be a positive number of whole seconds, got {ttl!r}")
         query, lock = {"key": key, "id": uuid.uuid4().hex}, None
         until = math.inf if timeout is None else time.monotonic() + timeout
+        mutex, is_released = threading.Lock(), False
+
+        def release() -> None:
+            """This also leaves the queue. A caller that has given up gets the shortest delay."""
+            nonlocal is_released
+            with mutex:
+                if not is_released:
+                    self._remove("locks", query, {}, ttl if lock else 0)
+                is_released = True
+
         try:
             granted = self._acquire(query, value or f"{socket.gethostname()}:{os.getpid()}", ttl, until)
             if not granted.headers["ETag"]:
                 raise Error(501, "a proxy has removed the header ETag")
             lock = Lock(self, key, int(granted.headers["ETag"].strip('W/"')))
             lock.queue_token = int(granted.headers["Conclave-Fencing-Token"])
-            threading.Thread(target=self._hold, args=(lock, query, ttl, granted), daemon=True).start()
+            threading.Thread(
+                target=self._hold, args=(lock, query, ttl, granted, release), daemon=True
+            ).start()
             yield lock
         finally:
             if lock:
                 lock.lost.set()
-            # This also leaves the queue. A caller that has given up gets the shortest delay.
-            self._remove("locks", query, {}, ttl if lock else 0)
+            release()
 
     def campaign(
         self, name: _Data, value: _Data = "", ttl: int = 30, timeout: float | None = None
@@ -273,7 +284,9 @@ class Client:
             if time.monotonic() >= until:
                 raise TimeoutError(f"timed out waiting for the lock {query['key']!r}")
 
-    def _hold(self, lock: Lock, query: Mapping[str, Any], ttl: int, granted: Response) -> None:
+    def _hold(
+        self, lock: Lock, query: Mapping[str, Any], ttl: int, granted: Response, release: Callable[[], None]
+    ) -> None:
         """A timer signals the end of the TTL, because a renewal can block."""
         query = {**query, "token": lock.queue_token}
         while not lock.lost.wait(_expiry(granted) - ttl * 2 / 3 - time.monotonic()):
@@ -285,6 +298,8 @@ class Client:
                 if not lock.lost.is_set():
                     log.warning("cannot renew the lock %r: %s", query["key"], error)
                 lock.lost.set()
+                if error.code == "lock-lost":  # If only NAME was deleted, the ticket would block the queue.
+                    release()
             timer.cancel()
 
     def _renew(self, key: _Data, etag: str, ttl: float) -> bool:

@@ -209,6 +209,18 @@ func TestRejectedRenewalEndsTheLock(t *testing.T) {
 	expect(t, s.parameter("token"), []string{"", "7", "7", ""})
 }
 
+func TestLockThatWasTakenAwayIsReleasedWhileTheWorkRuns(t *testing.T) {
+	released, signal := context.WithTimeout(context.Background(), 30*time.Second)
+	defer signal()
+	s := serve(t, grant("300"), reject(409, "lock-lost"), func(http.ResponseWriter, *http.Request) { signal() })
+	client, ctx, _ := connect(t, s.URL)
+	expect(t, client.RunLocked(ctx, "a", longTTL, func(ctx context.Context, _ *ConclaveLock) error {
+		<-released.Done()
+		return errors.Join(released.Err(), context.Cause(ctx))
+	}), errors.Join(context.Canceled, ErrConclaveLockLost))
+	expect(t, s.methods(), "PUT POST DELETE")
+}
+
 func TestOlderServerIsAnErrorUnlessAnotherHasTheRoute(t *testing.T) {
 	old := httptest.NewServer(outdated)
 	defer old.Close()

@@ -151,6 +151,12 @@ class Locks(Case):
         self.assertEqual(methods(server), "PUT POST POST DELETE")
         self.assertEqual(server.requests[1].query["token"], "7")
 
+    def test_a_lock_that_was_taken_away_is_released_while_the_block_runs(self):
+        client, released = self.client(self.serve(grant(300), error(409, "lock-lost"))), threading.Event()
+        self.patch(mock.patch.object(client, "_remove", lambda *_: released.set()))
+        with client.lock("a", ttl=600) as lock:
+            self.assertTrue(released.wait(HANG_SECONDS) and lock.lost.is_set())
+
     def test_an_older_server_is_an_error_unless_another_has_the_route(self):
         old = self.serve(*[OUTDATED] * 9)
         with self.assertRaisesRegex(conclave.Error, "0.7 or later"), self.client(old).lock("a"):
