@@ -4,10 +4,11 @@
  *     NAME/ID         A *ticket*: a place in etcd's queue. The one with the lowest create revision is first.
  *     NAME            The *marker*, which the first ticket creates with its own lease.
  *     NAME.queue/ID   A *legacy waiter*: a client of a release before 0.7, which then creates the marker.
+ *                     A ticket that waits has such a key too, because programs for those clients list them.
  *
  * etcd's clients respect only the queue, and the earlier clients only the marker. A ticket of this API
  * therefore holds the lock once it has both. Each ticket has a lease of its own, which is never granted
- * again, and whose revocation removes both keys at once.
+ * again, and whose revocation removes all of its keys at once.
  */
 import { type ByteString, fromByteString, toByteString } from '@conclave/base';
 import { type KeyValue, keyOfLease, prefixOf } from '@conclave/wire';
@@ -20,7 +21,7 @@ export interface LockState {
   /** The first ticket. */
   readonly first: KeyValue | undefined;
   readonly marker: KeyValue | undefined;
-  /** The oldest one. */
+  /** The oldest one, unless a ticket has waited for longer. */
   readonly legacyWaiter: KeyValue | undefined;
   /** The caller's ticket. */
   readonly ticket: KeyValue | undefined;
@@ -41,6 +42,10 @@ export class LockKeys {
 
   ticketOf(id: string): Uint8Array {
     return fromByteString(this.prefix + id);
+  }
+
+  legacyKeyOf(ticket: Uint8Array): Uint8Array {
+    return fromByteString(this.legacyPrefix + toByteString(ticket).slice(this.prefix.length));
   }
 
   newLease(ttl: number): bigint {

@@ -11,6 +11,7 @@ import {
   type RequestOp,
   TxnRequest,
   createdAt,
+  deleteOp,
   firstUnder,
   predecessorOf,
   prefixRange,
@@ -53,9 +54,8 @@ export class LockQueue {
     const ranges = [...oldest, ...single.map((key) => RangeRequest.create({ key }))];
     const success = ranges.map((range) => rangeOp({ ...range, keysOnly: true }));
     const response = await this.#request.caller.call(KvService.txn, { success });
-    const [found, legacyWaiter, marker, ticket] = ranges.map(
-      (_range, i) => rangeOf(response, i).kvs[0],
-    );
+    const [found, waiter, marker, ticket] = ranges.map((_range, i) => rangeOf(response, i).kvs[0]);
+    const legacyWaiter = keys.isOwn(waiter) ? undefined : waiter;
     const position = positionOf(response);
     const first = await this.#nearestTicket(found, {
       ...firstUnder(keys.prefix),
@@ -109,7 +109,10 @@ export class LockQueue {
     }));
     const compare = [...haveNoNewKey, createdAt(keys.marker.key, 0)];
     const enqueue = putOp(key, value, ID);
-    const requestTxn = TxnRequest.create({ compare: [createdAt(key, 0)], success: [enqueue] });
+    const requestTxn = TxnRequest.create({
+      compare: [createdAt(key, 0)],
+      success: [enqueue, putOp(keys.legacyKeyOf(key), value, ID)],
+    });
     const failure: RequestOp[] = onlyIfFree
       ? []
       : [{ request: { $case: 'requestTxn', requestTxn } }];
@@ -139,7 +142,7 @@ export class LockQueue {
     if (value === undefined) return null;
     const marker = this.keys.marker.key;
     const compare = [createdAt(key, createRevision), createdAt(marker, 0)];
-    const success = [putOp(marker, value, lease)];
+    const success = [putOp(marker, value, lease), deleteOp(this.keys.legacyKeyOf(key))];
     const response = await this.#request.caller.call(KvService.txn, { compare, success });
     return response.succeeded ? positionOf(response).revision : null;
   }

@@ -167,6 +167,26 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect((await bench.settle(reply)).outcome).toBe('204');
   });
 
+  test('a ticket is listed with the waiters of those clients until it holds the lock', async () => {
+    const listed = (): string[] => keys().filter((key) => key.startsWith('job.queue/'));
+    await send('PUT', A, '&ttl=3000');
+    const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
+    await send('PUT', C, '&wait=1&ttl=3000');
+    expect(listed()).toEqual([`job.queue/${B}`, `job.queue/${C}`]);
+    await send('DELETE', A);
+    expect([(await bench.settle(reply)).outcome, listed()]).toEqual(['204', [`job.queue/${C}`]]);
+    await send('DELETE', C);
+    expect(listed()).toEqual([]);
+  });
+
+  test('a waiter whose ticket was deleted does not delay the lock', async () => {
+    await send('PUT', A, '&ttl=3000');
+    await send('PUT', B, '&wait=1&ttl=3000');
+    await bench.send(`DELETE /api/keys/job/${B}`);
+    await send('DELETE', A);
+    expect(await send('PUT', B)).toBe('204');
+  });
+
   test('a permanent key with the name of the lock is an error, not a wait', async () => {
     await send('PUT', A, '&ttl=3000');
     const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
