@@ -374,19 +374,15 @@ export class LinkPool {
     let wasExcluded = false;
     let isParked = false;
     let isCleared = false;
-    // A member sends its list only after a change, which may be before the gateway follows its timeline.
-    let unusedList: MembersFrame['members'] = [];
     let priorities: MembersFrame['priorities'];
     let revocations: MembersFrame['revocations'];
     return {
       up: (channel) => this.#router.linkUp({ linkId, memberId, channel }),
       members: (received) => {
         if (isParked) return true;
-        const frame = received.members.length > 0 ? received : { ...received, members: unusedList };
-        unusedList = frame.members;
-        priorities = frame.priorities ?? priorities;
-        revocations = frame.revocations ?? revocations;
-        const isServed = this.#isServed(linkId, endpoint, frame, incarnation);
+        priorities = received.priorities ?? priorities;
+        revocations = received.revocations ?? revocations;
+        const isServed = this.#isServed(linkId, endpoint, received, incarnation);
         if (isServed === 'unknown') return true;
         if (wasServed && !isServed) {
           this.#logIgnored(id, url);
@@ -401,7 +397,8 @@ export class LinkPool {
         }
         wasServed = isServed;
         if (!isServed) return false;
-        unusedList = [];
+        const unusedList = this.#timeline.takeUnusedList(linkId);
+        const frame = received.members.length > 0 ? received : { ...received, members: unusedList };
         if (revocations !== undefined) revoked?.add(revocations);
         revocations = undefined;
         this.#linked.set(memberId, linkId);

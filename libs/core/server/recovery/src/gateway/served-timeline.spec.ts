@@ -108,6 +108,35 @@ test.each([
   expect(served.check(2, report([5], 12), 60_000, incarnation)).toBe(expected);
 });
 
+const heartbeat = (frame: MembersFrame): MembersFrame => ({ ...frame, members: [] });
+
+describe('a forced member whose list arrives before the served leader has timed out', () => {
+  const FORCED = recovered(FORK);
+
+  test('is followed if that leader has not reported since', () => {
+    const served = serving();
+    expect(served.check(2, FORCED, 100)).toBe('other');
+    expect(served.check(2, heartbeat(FORCED), 10_000)).toBe('changed');
+    expect([served.takeUnusedList(2), served.takeUnusedList(2)]).toEqual([FORCED.members, []]);
+  });
+
+  test('is not followed in a later outage if it has run beside that leader', () => {
+    const served = serving();
+    served.check(2, FORCED, 100);
+    served.check(1, report([7, 8], 25), 200);
+    served.linkClosed(1);
+    expect(served.check(2, heartbeat(FORCED), 60_000)).toBe('other');
+    expect(served.check(3, report([7, 8, 9], 35), 60_100)).toBe('same');
+  });
+
+  test('is followed if it sends its list again during the outage', () => {
+    const served = serving();
+    served.check(2, FORCED, 100);
+    served.check(1, report([7, 8], 25), 200);
+    expect(served.check(2, FORCED, 60_000)).toBe('changed');
+  });
+});
+
 describe('a member without an epoch', () => {
   const NEW = report([], 5);
 
@@ -140,6 +169,42 @@ describe('a member without an epoch', () => {
     expect(served.check(2, report([], 25), 100)).toBe('changed');
   });
 
+  test('is followed after the leader beside which it has run is gone', () => {
+    const served = serving();
+    served.check(2, NEW, 100);
+    served.check(1, report([7, 8], 25), 200);
+    const results = [20_000, 30_000].map((nowMs) => served.check(2, heartbeat(NEW), nowMs));
+    expect(results).toEqual(['unknown', 'changed']);
+  });
+
+  test('is never followed if it is an outsider', () => {
+    const served = serving();
+    served.linkClosed(1);
+    const results = [NEW, report([], 99), report([5], 100)].map((frame, i) =>
+      served.check(2, frame, 20_000 * i, 42n, true),
+    );
+    expect(results).toEqual(['unknown', 'other', 'other']);
+    expect(served.check(3, report([7, 8], 26), 60_000)).toBe('same');
+  });
+
+  test.each([
+    ['without an epoch', report([], 99), 'changed'],
+    ['with an epoch', report([5], 99), 'other'],
+  ])('the previous timeline returns after one that was followed %s', (_name, first, expected) => {
+    const served = new ServedTimeline();
+    served.check(1, report([7, 8], 25), 0, 41n);
+    expect(served.check(2, first, 20_000, 42n)).toBe('changed');
+    served.check(2, report([5], 100), 20_100, 42n);
+    served.linkClosed(2);
+    expect(served.check(1, report([7, 8], 26), 20_200, 41n)).toBe(expected);
+  });
+
+  test('is not reported while it has no leader', () => {
+    const served = serving();
+    const results = [20_000, 60_000].map((nowMs) => served.check(2, report([], 5, 0n), nowMs));
+    expect(results).toEqual(['unknown', 'unknown']);
+  });
+
   test('is not followed while the served timeline has a leader', () => {
     const served = serving();
     for (let nowMs = 0; nowMs < 60_000; nowMs += 5_000) {
@@ -155,6 +220,6 @@ test('an idle cluster is not used beside, or after, the recovery that has replac
   expect(served.check(1, report([7, 8], 25), 200)).toBe('unknown');
   served.linkClosed(2);
   const later = [300, 60_000].map((nowMs) => served.check(1, report([7, 8], 25), nowMs));
-  expect(later).toEqual(['unknown', 'unknown']);
+  expect(later).toEqual(['unknown', 'other']);
   expect(served.check(1, recovered(report([7, 8, 9], 35)), 60_100)).toBe('same');
 });

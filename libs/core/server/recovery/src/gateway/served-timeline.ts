@@ -4,11 +4,15 @@
  *
  * The reports of a member with another timeline are ignored, so the router does not use it. The gateway
  * changes to that timeline only if a later recovery created it, it has a leader, and the current one has
- * had none for a while. It never changes to a clone, a reverted disk or a timeline that it has left.
+ * had none for a while. It does not change to a clone, a reverted disk or a timeline that it has left, nor
+ * to a recovery that has run beside the served leader, which is probably a mistake.
  *
  * A member that has not applied the first epoch, or the latest recovery, may only lag. It may also belong to
  * a new cluster, or to an idle one that the recovery has replaced. It is not used until its next entries show
  * which, so that the gateway does not serve a cluster that it would reject a moment later.
+ *
+ * The exception is data without an epoch that keeps the only leader. It is followed, although it may be a
+ * clone or a disk from before the first epoch, because a cluster that is not finalized looks the same.
  */
 import { type MembersFrame, SUMMARY_EPOCHS_MAX, type TimelineSummary } from '@conclave/wire';
 import { copyOfSummary } from '../model/data-copy.js';
@@ -24,6 +28,16 @@ const FIRST_EPOCH_MS = 10_000;
 const LEFT_ORIGINS_MAX = 64;
 const INCARNATIONS_MAX = 64;
 
+/** A link whose reports do not reach the router. */
+interface UnusedLink {
+  /** A member sends its list only after a change, which may be before its timeline is served. */
+  members: MembersFrame['members'];
+  /** The served timeline has reported a leader since that list arrived. */
+  isBesideLeader: boolean;
+  /** Since when a member whose timeline is unknown has had the only leader. */
+  unknownSinceMs: number | null;
+}
+
 export class ServedTimeline {
   /** The most recent summary of the timeline. */
   #summary: TimelineSummary | null = null;
@@ -35,8 +49,7 @@ export class ServedTimeline {
   readonly #incarnations: bigint[] = [];
   /** For each link to a member of the timeline, when it last reported a leader. */
   readonly #leaderMs = new Map<number, number>();
-  /** For each link to a member whose timeline is unknown, since when it has had the only leader. */
-  readonly #unknownSinceMs = new Map<number, number>();
+  readonly #unused = new Map<number, UnusedLink>();
 
   get summary(): TimelineSummary | null {
     return this.#summary;
@@ -52,7 +65,8 @@ export class ServedTimeline {
 
   /**
    * Returns `changed` if the frame's timeline has become the one that is served. `isOutsider` means that
-   * the sender has neither the ID nor the address of a current member.
+   * the sender has neither the ID nor the address of a current member. A member that keeps the only leader
+   * does not stay `unknown`, so a gateway that serves nothing reports why.
    */
   check(
     linkId: number,
@@ -61,29 +75,38 @@ export class ServedTimeline {
     incarnation = 0n,
     isOutsider = false,
   ): 'same' | 'other' | 'unknown' | 'changed' {
-    const { timeline, leaderId, members, recoveryStamp = 0 } = frame;
+    const { timeline, leaderId, recoveryStamp = 0 } = frame;
     if (timeline === undefined) return 'same';
     const summary = this.#summary;
     const relation = summary === null ? 'same' : this.#compare(frame, timeline, summary);
     const isOther = summary !== null && relation !== 'same';
-    const sinceMs = this.#unknownSinceMs.get(linkId) ?? nowMs;
-    this.#unknownSinceMs.delete(linkId);
+    const link = this.#unused.get(linkId) ?? {
+      members: [],
+      isBesideLeader: false,
+      unknownSinceMs: null,
+    };
+    if (frame.members.length > 0) [link.members, link.isBesideLeader] = [frame.members, false];
+    const { members } = link;
     if (isOther) {
+      this.#unused.set(linkId, link);
       this.#leaderMs.delete(linkId);
-      if (this.hasLeader(nowMs) || leaderId === 0n) return relation;
+      const hasOnlyLeader = leaderId !== 0n && !this.hasLeader(nowMs);
+      link.unknownSinceMs =
+        hasOnlyLeader && relation === 'unknown' ? (link.unknownSinceMs ?? nowMs) : null;
+      const hasWaited = nowMs - (link.unknownSinceMs ?? nowMs) >= FIRST_EPOCH_MS;
+      // A cluster that is bootstrapped at the address of a removed first member gets the same ID.
+      const isStranger = isOutsider && recoveryStamp === 0 && timeline.origin !== summary.origin;
+      const isSuccessor =
+        relation === 'unknown'
+          ? timeline.origin === 0 && (hasWaited || timeline.appliedIndex >= summary.appliedIndex)
+          : !link.isBesideLeader &&
+            this.#isRecovered({ ...frame, members }, timeline, summary, incarnation);
       // A member sends no list until it has published itself, which completes a recovery.
-      if (members.length === 0) return relation;
-      if (relation === 'unknown') {
-        this.#unknownSinceMs.set(linkId, sinceMs);
-        const mayLag =
-          timeline.appliedIndex < summary.appliedIndex && nowMs - sinceMs < FIRST_EPOCH_MS;
-        if (timeline.origin !== 0 || mayLag) return relation;
-      } else {
-        // A cluster that is bootstrapped at the address of a removed first member gets the same ID.
-        if (isOutsider && recoveryStamp === 0 && timeline.origin !== summary.origin) return 'other';
-        if (!this.#isRecovered(frame, timeline, summary, incarnation)) return 'other';
-      }
-      if (this.#leftOrigins.push(summary.origin) > LEFT_ORIGINS_MAX) this.#leftOrigins.shift();
+      if (!hasOnlyLeader || members.length === 0 || isStranger || !isSuccessor)
+        return hasWaited ? 'other' : relation;
+      // Data without an epoch does not prove that the served timeline was replaced, so that may return.
+      if (timeline.origin === 0) this.#incarnations.length = 0;
+      else if (this.#leftOrigins.push(summary.origin) > LEFT_ORIGINS_MAX) this.#leftOrigins.shift();
     }
     const known = this.#incarnations;
     if (
@@ -94,6 +117,7 @@ export class ServedTimeline {
       known.shift();
     if (leaderId === 0n) return 'same';
     this.#leaderMs.set(linkId, nowMs);
+    for (const other of this.#unused.values()) other.isBesideLeader = true;
     if (timeline.origin === summary?.origin)
       this.#recoveryStamp = Math.max(this.#recoveryStamp, recoveryStamp);
     if (isOther || timeline.appliedIndex >= (summary?.appliedIndex ?? 0)) {
@@ -105,9 +129,16 @@ export class ServedTimeline {
     return isOther ? 'changed' : 'same';
   }
 
+  /** Returns the last list that arrived while the link was unused, or none. Call it once the link is served. */
+  takeUnusedList(linkId: number): MembersFrame['members'] {
+    const members = this.#unused.get(linkId)?.members ?? [];
+    this.#unused.delete(linkId);
+    return members;
+  }
+
   linkClosed(linkId: number): void {
     this.#leaderMs.delete(linkId);
-    this.#unknownSinceMs.delete(linkId);
+    this.#unused.delete(linkId);
   }
 
   #compare(
