@@ -174,6 +174,24 @@ describe('a starting gateway', () => {
     expect(isUnconfirmed).toBe(false);
   });
 
+  test('does not count the members that it ignores as a confirmation', () => {
+    start(SAME_ID, 'a');
+    startGateway('abc');
+    clock.run(11_000);
+    start(PRODUCTION, 'bcd');
+    expect([servedDuring(2_000), isUnconfirmed]).toEqual(['staging', true]);
+  });
+
+  test('counts a served member at an endpoint that its cluster does not list', () => {
+    start(PRODUCTION, 'ade', 'a');
+    startGateway('abc');
+    clock.run(11_000);
+    expect(isUnconfirmed).toBe(true);
+    start(PRODUCTION, 'ade', 'b');
+    clock.run(1_000);
+    expect(isUnconfirmed).toBe(false);
+  });
+
   test('does not report a cluster whose other members are only down', () => {
     start(PRODUCTION, 'abc', 'a');
     startGateway('abc');

@@ -42,6 +42,8 @@ interface PeerEndpoint {
   memberId: bigint;
   /** The URL led to another cluster while this one had a leader. */
   isReused: boolean;
+  /** The URL has led to a member that was served while the choice of this cluster was unconfirmed. */
+  hasServed: boolean;
 }
 
 /** A link to a member of a cluster that may be chosen. */
@@ -139,7 +141,7 @@ export class LinkPool {
     if (known !== undefined) known.isListed = true;
     if (this.#closed || known !== undefined || this.#endpoints.size >= ENDPOINTS_MAX) return;
     const state = { isListed: true, lastMemberId: 0n, dial: null, memberId: 0n, isReused: false };
-    const endpoint: PeerEndpoint = { url, isSeed, ...state };
+    const endpoint: PeerEndpoint = { url, isSeed, hasServed: false, ...state };
     this.#endpoints.set(url, endpoint);
     this.#dial(endpoint);
   }
@@ -262,11 +264,14 @@ export class LinkPool {
     this.#ports.probe.gauge('conclave_router_cluster_unconfirmed', Number(isUnconfirmed));
   }
 
-  /** A seed confirms the cluster if it has led to one of its members, or is listed by one. */
-  #confirmChoice(): void {
-    const own = [...this.#endpoints.values()].filter(
-      (endpoint) => endpoint.memberId !== 0n || this.#ownerOf(endpoint) !== 0n,
-    );
+  /** A seed confirms the cluster if it has led to a member that was served, or is listed by one. */
+  #confirmChoice(served: PeerEndpoint): void {
+    const listed = this.#list.flatMap(({ linkUrls }) => linkUrls);
+    const own = [...this.#endpoints.values()].filter((endpoint) => {
+      const isParked = endpoint.dial === null && endpoint.memberId === served.memberId;
+      endpoint.hasServed ||= endpoint === served || isParked;
+      return endpoint.hasServed || listed.includes(endpoint.url);
+    });
     const urls = own.map(({ url }) => url);
     if (this.#publishedId === this.#clusterId || coversMost(urls, this.#seeds))
       this.#setUnconfirmed(false);
@@ -326,7 +331,7 @@ export class LinkPool {
     });
     this.#list = [];
     this.#forgetPositions();
-    for (const each of this.#endpoints.values()) each.lastMemberId = 0n;
+    for (const each of this.#endpoints.values()) [each.lastMemberId, each.hasServed] = [0n, false];
     if (!this.#isWithdrawn) return;
     this.#isWithdrawn = false;
     // The recoveries of an unrelated cluster must not make the next one look outdated.
@@ -405,7 +410,7 @@ export class LinkPool {
         const isCurrent = this.#isCurrentList(linkId, frame);
         if (isCurrent) this.#applyList(frame);
         else this.#dropUnlisted();
-        if (this.#isUnconfirmed) this.#confirmChoice();
+        if (this.#isUnconfirmed) this.#confirmChoice(endpoint);
         const members = isCurrent ? frame.members : [];
         const isExcluded = this.#lacksAuthentication(frame);
         // A member with a leader is about to catch up.
