@@ -295,11 +295,13 @@ test('continue is refused if the start would count a quorum that the copies do n
   expect(risksOf('continue', own, [copyOf(2, 20, { members: learners })])).toEqual([]);
 });
 
-test('a repeated restore states what the command does, and promises nothing about the data', () => {
+test('a repeated restore states what proceeding would discard', () => {
   const own = stopped(20, { isUnusable: true });
   const source = { isLatest: true, point: null, isRepeated: true };
   const context = { survey: surveyOf([own]), own, name: 'm1', peerURLs: [], source };
   expect(assessRecovery({ action: 'restore', ...context }).objections[0]?.text).toBe(
-    'the data of m1 was already restored from this point, so this command discards nothing',
+    'the data of m1 was already restored from this point, and restoring it again discards all writes since then',
   );
+  const first = { ...context, source: { ...source, isRepeated: false } };
+  expect(assessRecovery({ action: 'restore', ...first }).objections).toEqual([]);
 });

@@ -261,7 +261,7 @@ function assessRestore(view: View): Assessment {
   const led = running.filter((one) => one.hasLeader && replaced.includes(one));
   const objections: Objection[] = [];
   if (isRepeated) {
-    const text = `the data of ${name} was already restored from this point, so this command discards nothing`;
+    const text = `the data of ${name} was already restored from this point, and restoring it again discards all writes since then`;
     objections.push({ risk: 'needless', text, isNeedless: true });
   }
   if (led.length > 0) {
