@@ -92,9 +92,8 @@ export class ClusterHistory {
     return this.running.filter((host) => host.leader === host);
   }
 
-  /** Performs one random action of an operator, or one accident. `names` limits the choice. */
-  step(names?: readonly string[]): void {
-    const host = this.#random.pick(this.hosts);
+  /** Performs one random action of an operator, or one accident. The arguments limit the choice. */
+  step(names?: readonly string[], host = this.#random.pick(this.hosts)): void {
     const other = this.#random.pick(this.hosts);
     const actions: Record<string, () => void> = {
       crash: () => this.#crash(host),
@@ -119,6 +118,29 @@ export class ClusterHistory {
     );
     this.steps.push(`${name} (${host.name})`);
     perform();
+  }
+
+  /** Forces `host` while the other members keep running. */
+  forceBeside(host: Host): void {
+    this.steps.push(`force beside the others (${host.name})`);
+    this.#force(host, 0);
+  }
+
+  /** Removes the member at `host` from the leader's cluster, and stops it. */
+  remove(host: Host): void {
+    this.steps.push(`remove (${host.name})`);
+    for (const leader of this.leaders) {
+      const members = lastEntry(leader.disk).members.filter(({ name }) => name !== host.name);
+      this.#append(leader, { members });
+    }
+    this.#crash(host);
+  }
+
+  /** Bootstraps a cluster that is not finalized at `host`. As for a first member, its flags give it `clusterId`. */
+  bootstrapStranger(host: Host, clusterId: bigint): void {
+    this.steps.push(`bootstrap a stranger (${host.name})`);
+    this.#bootstrap([host], 1n, { isHeld: true });
+    host.disk &&= { ...host.disk, clusterId };
   }
 
   /** Lets each group of compatible members elect a leader and commit. */
@@ -212,10 +234,10 @@ export class ClusterHistory {
     this.#bootstrap(this.initial, 1n, { archiveId, isHeld, recoveryStamp });
   }
 
-  #force(target: Host): void {
+  #force(target: Host, stopChance = 0.7): void {
     const host = this.withData.find((one) => one === target);
     if (host === undefined) return;
-    if (this.#random.chance(0.7)) this.hosts.forEach((one) => this.#crash(one));
+    if (this.#random.chance(stopChance)) this.hosts.forEach((one) => this.#crash(one));
     const { disk } = host;
     const [epochId, recoveryStamp] = hasEpochs(disk) ? [++this.#lastId, ++this.#lastId] : [0, 0];
     const members = [memberAt(host, disk.memberId)];

@@ -12,6 +12,10 @@ export const TICK_MS = 250;
 export class HistoryGateway {
   /** The hosts to which the router could send a write in the last tick. */
   served: HostWithData[] = [];
+  /** The hosts that the gateway has notified in the last tick that it ignores them. */
+  ignored: HostWithData[] = [];
+  /** The hosts that have had a link in the last tick. */
+  linked: HostWithData[] = [];
   /** How often the router has discarded its cache and ended its streams. */
   changes = 0;
   readonly #history: ClusterHistory;
@@ -40,6 +44,8 @@ export class HistoryGateway {
 
   tick(): void {
     this.served = [];
+    this.ignored = [];
+    this.linked = [];
     this.#clock.run(TICK_MS);
     for (const poll of Array.from(this.#polls)) poll();
   }
@@ -67,10 +73,12 @@ export class HistoryGateway {
         this.#hosts.set(channel, host);
         result.up(channel);
       }
+      this.linked.push(host);
       // A heartbeat omits the member list.
       const frame = frameOf(host);
       const state = [host.process, frame.leaderId, ...frame.members.map(({ id }) => id)].join();
-      link.owner.members(state === reported ? { ...frame, members: [] } : frame);
+      if (!link.owner.members(state === reported ? { ...frame, members: [] } : frame))
+        this.ignored.push(host);
       reported = state;
     };
     this.#polls.add(poll);

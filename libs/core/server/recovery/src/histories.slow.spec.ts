@@ -4,7 +4,7 @@ import { START_FLAGS, testSeed } from '@conclave/testkit';
 import { RECOVERY_ACTIONS, type RecoveryAction, type Risk } from './formats/recovery-request.js';
 import { decideStart } from './member/decide.js';
 import type { Decision } from './member/plan.js';
-import { type DataCopy, copyAt, copyOfSummary } from './model/data-copy.js';
+import { type DataCopy, copyOfSummary } from './model/data-copy.js';
 import { type Relation, isSameCluster, relationOf, lostEntries } from './model/timelines.js';
 import { type Assessment, assessRecovery } from './operator/assess-recovery.js';
 import {
@@ -70,7 +70,6 @@ function findWrongRelation({ withData, backup }: ClusterHistory): string | undef
   const views: Record<string, (host: HostWithData) => [DataCopy, Disk]> = {
     command: (host) => [memberCopyOf(host), host.disk],
     gateway: ({ disk }) => [copyOfSummary(summaryOf(disk)), applied(disk)],
-    member: ({ disk }) => [copyAt(disk.commitIndex, {}), applied(disk)],
   };
   for (const [decider, view] of Object.entries(views)) {
     const seen = withData.map(view);
@@ -142,6 +141,26 @@ function startWith(
   });
 }
 
+/** A starting member has no epochs of its peers, so it can overlook a fork, but not a descendant. */
+function findWrongComparison(history: ClusterHistory): string | undefined {
+  const { withData, running } = history;
+  for (const host of withData.filter(({ process }) => process === 0)) {
+    const { clusterId, memberId, log } = host.disk;
+    const ahead = running.filter(
+      ({ disk }) =>
+        disk.clusterId === clusterId &&
+        disk.memberId !== memberId &&
+        commonLength(disk, host.disk) < disk.commitIndex,
+    );
+    const plan = startWith(history, host, 'continue', ['live-quorum']);
+    const findsWrites = 'reason' in plan && plan.reason.includes('have writes that this one lacks');
+    if (findsWrites && ahead.length === 0) return `${host.name} finds writes that no peer has`;
+    if (!findsWrites && ahead.some(({ disk }) => commonLength(disk, host.disk) === log.length))
+      return `${host.name} overlooks a descendant`;
+  }
+  return undefined;
+}
+
 /** Reports whether `kept` lacks an acknowledged entry of `discarded`. */
 function losesWrites({ acknowledged }: ClusterHistory, kept: Disk, discarded: Disk): boolean {
   return discarded.log
@@ -179,17 +198,28 @@ function findBrokenStep(history: ClusterHistory): string | undefined {
           one.disk.clusterId === host.disk.clusterId &&
           (one.process !== 0 || isListed(one, host.disk)),
       );
-      const pairs: (readonly [Disk, Disk])[] =
-        action === 'continue'
-          ? peers.map(({ disk }) => [host.disk, disk])
-          : joined
-            ? [[joined.disk, host.disk]]
-            : [];
+      const surveyed = surveyAt(history, host).copies.map(({ label }) => label);
+      const backup = history.backup && applied(history.backup);
+      const kept = { continue: host.disk, rejoin: joined?.disk, restore: backup }[action];
+      if (!kept) continue;
+      const discarded = action === 'rejoin' ? [host] : peers;
       // Without epochs, the command must assume that Raft's rules have held.
-      const isLossy = pairs.some(
-        ([a, b]) => hasEpochs(a) && hasEpochs(b) && losesWrites(history, a, b),
-      );
+      const comparable = discarded.filter(({ disk }) => hasEpochs(kept) && hasEpochs(disk));
+      const isLossy = comparable.some(({ disk }) => losesWrites(history, kept, disk));
       if (isLossy && loses.length === 0 && !warning) return `${step} states no loss`;
+      // The command reads no epochs from a backup, so its terms may not reveal a fork of the same data.
+      const isHiddenFork = (disk: Disk): boolean =>
+        action === 'restore' &&
+        trueRelation(kept, disk) === 'fork' &&
+        lastEntry(kept).archiveId === lastEntry(disk).archiveId;
+      const holder = comparable.find(
+        ({ name, disk }) =>
+          surveyed.includes(name) &&
+          commonLength(kept, disk) < disk.commitIndex &&
+          !isHiddenFork(disk),
+      );
+      if (holder && !objections.some(({ risk }) => risk === 'lost-writes'))
+        return `${step} discards commits of ${holder.name} without lost-writes`;
     }
   }
   return undefined;
@@ -218,6 +248,8 @@ const findAbandonedCluster: Property = (history, random) => {
     const isIdle = ticks === SETTLED_TICKS && gateway.served.length === 0;
     if (isIdle && leader && others.length === 0 && served && continues(history, leader, served))
       return `the gateway no longer serves ${leader.name}`;
+    const silent = gateway.linked.find((host) => host.leader && !gateway.ignored.includes(host));
+    if (isIdle && silent) return `the gateway neither serves nor reports ${silent.name}`;
     history.step();
   }
   return undefined;
@@ -260,8 +292,46 @@ function findIgnoredCluster(actions: readonly string[]): Property {
   };
 }
 
+/** Random steps seldom keep a mistake running through a whole outage of the served cluster. */
+function findLostCluster(mistake: 'forced member' | 'stranger'): Property {
+  return (history, random) => {
+    const gateway = new HistoryGateway(history);
+    const settle = (): void => {
+      for (let tick = 0; tick < SETTLED_TICKS; tick++) {
+        history.tick();
+        gateway.tick();
+      }
+    };
+    settle();
+    const [leader] = history.leaders;
+    if (leader === undefined || history.running.length < 3 || !hasEpochs(leader.disk))
+      return undefined;
+    const host = random.pick(history.running.filter((one) => one !== leader));
+    if (mistake === 'stranger') {
+      history.remove(host);
+      settle();
+      history.bootstrapStranger(host, leader.disk.clusterId);
+    } else {
+      // The cluster commits without the member, so the forced entries are a fork.
+      history.step(['crash'], host);
+      history.step(['finalize']);
+      settle();
+      history.forceBeside(host);
+    }
+    settle();
+    history.step(['crash'], leader);
+    settle();
+    history.step(['finalize']);
+    settle();
+    history.step(['start'], leader);
+    settle();
+    const isBack = gateway.served.length > 0 && !gateway.served.includes(host);
+    return isBack ? undefined : `the gateway has left its cluster for ${host.name}`;
+  };
+}
+
 test('the member, the command and the gateway find the true relation, or report it as unknown', () =>
-  check(afterEachStep(findWrongRelation)));
+  check(afterEachStep((history) => findWrongRelation(history) ?? findWrongComparison(history))));
 
 test('a prepared step is carried out if nothing has changed, and states its loss', () =>
   check(afterEachStep(findBrokenStep)));
@@ -271,6 +341,11 @@ test('a gateway that has begun to serve the only cluster keeps serving it', () =
 
 test('a gateway discards its cache before it serves another timeline', () =>
   check(findMixedTimelines));
+
+test.each(['forced member', 'stranger'] as const)(
+  'a gateway returns to its cluster after an outage beside a %s',
+  (mistake) => check(findLostCluster(mistake)),
+);
 
 test.each([[['wipe all', 'start all']], [['back up', 'restore']]])(
   'a gateway follows %j',
