@@ -59,6 +59,8 @@ export class ClusterHistory {
   readonly acknowledged = new Set<TrueEntry>();
   readonly steps: string[] = [];
   backup: Disk | null = null;
+  /** No client writes. */
+  isIdle = false;
   readonly #random: Random;
   #snapshot: readonly (Disk | null)[];
   #lastId = 100;
@@ -177,7 +179,7 @@ export class ClusterHistory {
     } else if (this.#random.chance(0.5)) {
       const finalizes = !isHeld && !hasEpochs(leader.disk) && group.length === members.length;
       if (finalizes) this.#append(leader, { epochId: ++this.#lastId });
-      else if (this.#random.chance(0.1)) this.#append(leader, {});
+      else if (!this.isIdle && this.#random.chance(0.1)) this.#append(leader, {});
     }
     const { log, commitIndex } = leader.disk;
     for (const entry of log.slice(commitIndex)) this.acknowledged.add(entry);

@@ -280,10 +280,7 @@ function findIgnoredCluster(actions: readonly string[]): Property {
   return (history) => {
     const gateway = new HistoryGateway(history);
     for (let step = 0; step < 4; step++) {
-      for (let tick = 0; tick < SETTLED_TICKS; tick++) {
-        history.tick();
-        gateway.tick();
-      }
+      settle(history, gateway);
       if (history.leaders.length > 0 && gateway.served.length === 0)
         return 'the gateway serves nothing';
       history.step(actions);
@@ -292,42 +289,71 @@ function findIgnoredCluster(actions: readonly string[]): Property {
   };
 }
 
-/** Random steps seldom keep a mistake running through a whole outage of the served cluster. */
-function findLostCluster(mistake: 'forced member' | 'stranger'): Property {
+function settle(history: ClusterHistory, gateway: HistoryGateway): void {
+  for (let tick = 0; tick < SETTLED_TICKS; tick++) {
+    history.tick();
+    gateway.tick();
+  }
+}
+
+/** Random steps seldom keep a mistake running for long enough, so these properties script their steps. */
+function withServedCluster(
+  find: (
+    history: ClusterHistory,
+    gateway: HistoryGateway,
+    leader: HostWithData,
+    host: HostWithData,
+  ) => string | undefined,
+): Property {
   return (history, random) => {
     const gateway = new HistoryGateway(history);
-    const settle = (): void => {
-      for (let tick = 0; tick < SETTLED_TICKS; tick++) {
-        history.tick();
-        gateway.tick();
-      }
-    };
-    settle();
+    settle(history, gateway);
     const [leader] = history.leaders;
     if (leader === undefined || history.running.length < 3 || !hasEpochs(leader.disk))
       return undefined;
-    const host = random.pick(history.running.filter((one) => one !== leader));
+    return find(
+      history,
+      gateway,
+      leader,
+      random.pick(history.running.filter((one) => one !== leader)),
+    );
+  };
+}
+
+const findUnreportedCluster = withServedCluster((history, gateway, leader, host) => {
+  history.isIdle = true;
+  settle(history, gateway);
+  history.forceBeside(host);
+  settle(history, gateway);
+  history.step(['crash'], host);
+  settle(history, gateway);
+  const isSilent = ![...gateway.served, ...gateway.ignored].includes(leader);
+  return isSilent ? `the gateway neither serves nor reports ${leader.name}` : undefined;
+});
+
+function findLostCluster(mistake: 'forced member' | 'stranger'): Property {
+  return withServedCluster((history, gateway, leader, host) => {
     if (mistake === 'stranger') {
       history.remove(host);
-      settle();
+      settle(history, gateway);
       history.bootstrapStranger(host, leader.disk.clusterId);
     } else {
       // The cluster commits without the member, so the forced entries are a fork.
       history.step(['crash'], host);
       history.step(['finalize']);
-      settle();
+      settle(history, gateway);
       history.forceBeside(host);
     }
-    settle();
+    settle(history, gateway);
     history.step(['crash'], leader);
-    settle();
+    settle(history, gateway);
     history.step(['finalize']);
-    settle();
+    settle(history, gateway);
     history.step(['start'], leader);
-    settle();
+    settle(history, gateway);
     const isBack = gateway.served.length > 0 && !gateway.served.includes(host);
     return isBack ? undefined : `the gateway has left its cluster for ${host.name}`;
-  };
+  });
 }
 
 test('the member, the command and the gateway find the true relation, or report it as unknown', () =>
@@ -341,6 +367,9 @@ test('a gateway that has begun to serve the only cluster keeps serving it', () =
 
 test('a gateway discards its cache before it serves another timeline', () =>
   check(findMixedTimelines));
+
+test('a gateway reports an idle cluster that it has left for a forced member', () =>
+  check(findUnreportedCluster));
 
 test.each(['forced member', 'stranger'] as const)(
   'a gateway returns to its cluster after an outage beside a %s',
