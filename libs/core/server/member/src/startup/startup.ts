@@ -344,7 +344,7 @@ export class Startup {
       if (type === 'copy')
         yield* perform((done) => moveMember(opened, this.#flags.advertisePeerURLs, done));
       if (this.#hasForceFlag) this.#recordForce('done');
-      // Written last. After a crash, an earlier record would skip the entry even if the request was withdrawn.
+      // Written last. Otherwise, the entry would be skipped after a crash even if the request is withdrawn.
       const { skipEntry: skippedEntry } = this.#flags;
       if (skippedEntry !== '')
         writeJoinRecord(disk.joinRecord, { ...record, isCopy, skippedEntry });

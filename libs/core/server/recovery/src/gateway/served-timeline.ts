@@ -129,7 +129,7 @@ export class ServedTimeline {
     return isOther ? 'changed' : 'same';
   }
 
-  /** Returns the last list that arrived while the link was unused, or none. Call it once the link is served. */
+  /** Returns the last list that arrived while the link was unused. Call it once the link is served. */
   takeUnusedList(linkId: number): MembersFrame['members'] {
     const members = this.#unused.get(linkId)?.members ?? [];
     this.#unused.delete(linkId);
