@@ -14,8 +14,9 @@ export class HistoryGateway {
   served: HostWithData[] = [];
   /** The hosts that the gateway has notified in the last tick that it ignores them. */
   ignored: HostWithData[] = [];
-  /** The hosts that have had a link in the last tick. */
-  linked: HostWithData[] = [];
+  /** For how long each linked host with a leader has not been ignored, while no host was served. */
+  unreportedMs = new Map<HostWithData, number>();
+  #linked: HostWithData[] = [];
   /** How often the router has discarded its cache and ended its streams. */
   changes = 0;
   readonly #history: ClusterHistory;
@@ -45,9 +46,15 @@ export class HistoryGateway {
   tick(): void {
     this.served = [];
     this.ignored = [];
-    this.linked = [];
+    this.#linked = [];
     this.#clock.run(TICK_MS);
     for (const poll of Array.from(this.#polls)) poll();
+    const unreported = this.#linked.filter(
+      (host) => this.served.length === 0 && host.leader !== null && !this.ignored.includes(host),
+    );
+    this.unreportedMs = new Map(
+      unreported.map((host) => [host, (this.unreportedMs.get(host) ?? 0) + TICK_MS]),
+    );
   }
 
   readonly #dial: Dial = (url, owner) => {
@@ -73,7 +80,7 @@ export class HistoryGateway {
         this.#hosts.set(channel, host);
         result.up(channel);
       }
-      this.linked.push(host);
+      this.#linked.push(host);
       // A heartbeat omits the member list.
       const frame = frameOf(host);
       const state = [host.process, frame.leaderId, ...frame.members.map(({ id }) => id)].join();

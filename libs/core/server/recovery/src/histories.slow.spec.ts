@@ -29,6 +29,8 @@ const RUNS = Number(process.env['RUNS'] ?? 300);
 const STEPS = 12;
 /** Longer than all waits of a gateway in a row. */
 const SETTLED_TICKS = 35_000 / TICK_MS;
+/** The timeout of the served leader and the wait for a first epoch, with a margin. */
+const UNREPORTED_MS_MAX = 25_000;
 
 /** Returns a description of the first violation in one history. */
 type Property = (history: ClusterHistory, random: Random) => string | undefined;
@@ -243,13 +245,13 @@ const findAbandonedCluster: Property = (history, random) => {
       history.tick();
       gateway.tick();
       served = gateway.served.at(-1)?.leader?.disk ?? served;
+      for (const [{ name }, ms] of gateway.unreportedMs)
+        if (ms > UNREPORTED_MS_MAX) return `the gateway neither serves nor reports ${name}`;
     }
     const [leader, ...others] = history.leaders;
     const isIdle = ticks === SETTLED_TICKS && gateway.served.length === 0;
     if (isIdle && leader && others.length === 0 && served && continues(history, leader, served))
       return `the gateway no longer serves ${leader.name}`;
-    const silent = gateway.linked.find((host) => host.leader && !gateway.ignored.includes(host));
-    if (isIdle && silent) return `the gateway neither serves nor reports ${silent.name}`;
     history.step();
   }
   return undefined;
