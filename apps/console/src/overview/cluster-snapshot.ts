@@ -27,6 +27,7 @@ export const METRICS_READ: SeriesPrefix[] = [
   'conclave_memory_usage_ratio',
   'conclave_overloaded',
   'conclave_recent_',
+  'conclave_router_cluster_unconfirmed',
   'conclave_server_auto_compaction_enabled',
   'conclave_server_discovery_',
   'conclave_server_is_standby',
