@@ -41,8 +41,12 @@ export class LostFiles {
 
   /** Rejects if files are lost and cannot be replaced, or if another directory has replaced this one. */
   async find(): Promise<string[]> {
-    if (await this.#paths.pinned.isDisplaced()) await this.#replaceDirectory();
-    for (const [name, file] of this.#files) file.isLost = await isLost(this.#paths.of(name), file);
+    await this.#inspect();
+    // The directory comes second, because it may disappear with its files during their inspection.
+    if (await this.#paths.pinned.isDisplaced()) {
+      await this.#replaceDirectory();
+      await this.#inspect();
+    }
     return this.#lost.map(([name]) => name);
   }
 
@@ -73,6 +77,10 @@ export class LostFiles {
       }
     }
     await syncDirectoryLater(this.#paths.pinned.path);
+  }
+
+  async #inspect(): Promise<void> {
+    for (const [name, file] of this.#files) file.isLost = await isLost(this.#paths.of(name), file);
   }
 
   get #lost(): [string, OpenFile][] {
