@@ -29,7 +29,7 @@ import { type MixedInspection, inspectMixed } from './mixed-directory.js';
 import { asPromise, settle } from './settle.js';
 import type { StartupFeatures } from '../node-features.js';
 
-/** An unpacked key takes about 300 bytes, so a small index takes at most an eighth of the capacity. */
+/** An unpacked key takes about 300 bytes, so a small index takes at most an eighth of each capacity. */
 const BYTES_PER_UNPACKED_KEY = 2_400;
 
 export class DataDirectory implements StartupDisk {
@@ -177,6 +177,7 @@ export class DataDirectory implements StartupDisk {
         smallIndexKeys: Math.min(
           KV_OPTIONS.smallIndexKeys,
           config.memoryCapacity.totalBytes / BYTES_PER_UNPACKED_KEY,
+          config.memoryCapacity.heapBytes / BYTES_PER_UNPACKED_KEY,
         ),
         responseBytesMax: config.memory.responseBytes,
       },
