@@ -62,6 +62,14 @@ describe('the memory for stored data', () => {
     expect(diagnose(cluster(state(0.8, kind)))[0]?.cure).not.toContain('disarm');
   });
 
+  test('a revision that is already compacted is not advised again', () => {
+    const members = cluster(`${state(1.01)}etcd_debugging_mvcc_compact_revision 9\n`);
+    expect(commandsOf(diagnose(members, ALARMED)[0])).toEqual([
+      'alarm disarm',
+      'compaction REVISION && alarm disarm',
+    ]);
+  });
+
   test('below 100%, disarming does not depend on another compaction, which could fail', () => {
     const members = cluster(state(0.9));
     expect(commandsOf(diagnose(members, ALARMED)[0])).toEqual(['alarm disarm', 'compaction 9']);

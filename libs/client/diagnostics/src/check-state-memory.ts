@@ -74,6 +74,13 @@ function freeMemory(
   switch (kind) {
     case 'versions': {
       const revision = Math.max(...members.map(({ status }) => status?.header?.revision ?? 0));
+      const isCompacted = members.some(
+        ({ metrics }) => metrics?.value('etcd_debugging_mvcc_compact_revision') === revision,
+      );
+      if (isCompacted) {
+        const first = disarms ? advice`run ${DISARM}, ` : '';
+        return advice`only a later compaction frees the keys that the last revision deleted, so ${first}write any key, and compact at the new revision: ${[compact('REVISION'), ...andDisarm]}${orRaise}`;
+      }
       return advice`compact the history: ${[compact(revision), ...andDisarm]}${orRaise}${retentionText(members)}`;
     }
     case 'keys':
