@@ -2,7 +2,12 @@
  * The tests of a release that must fail against this build. Add an entry only if the test expects a wrong
  * result. Any other failure is a regression.
  */
-import { RELEASE_0_4, type RecentRelease } from '../../../apps/e2e/src/testing/process.js';
+import {
+  RELEASE_0_4,
+  RELEASE_0_5,
+  RELEASE_0_6,
+  type RecentRelease,
+} from '../../../apps/e2e/src/testing/process.js';
 
 export interface ExpectedDifference {
   readonly releases: readonly RecentRelease[];
@@ -17,6 +22,13 @@ export interface ExpectedDifference {
 }
 
 export const EXPECTED_DIFFERENCES: readonly ExpectedDifference[] = [
+  {
+    releases: [RELEASE_0_6, RELEASE_0_5, RELEASE_0_4],
+    file: 'api/openapi.spec.ts',
+    test: 'a member conforms to its OpenAPI document (seed 1)',
+    failure: /Expected pattern: \/Tested: 11[^]*Tested: 19\b/,
+    corrects: 'The test counts the operations of the API, to which /api/locks has added eight.',
+  },
   {
     releases: [RELEASE_0_4],
     file: 'cli/apply.spec.ts',
