@@ -4,7 +4,7 @@ afterEach(() => onLargeAllocation(null));
 
 test.each([
   [512, 16],
-  [16, 32],
+  [16, 8],
 ])('8 MiB in parts of %i KiB are announced %i times', (kib, times) => {
   const listener = jest.fn();
   onLargeAllocation(listener);

@@ -3,6 +3,8 @@
  * the heap belongs to the process and the listener cannot affect any result.
  */
 const LARGE_BYTES = 256 * 1024;
+/** The listener reads the size of the process, which is too slow for every few hundred writes. */
+const PARTS_BYTES = 4 * LARGE_BYTES;
 
 let unannouncedBytes = 0;
 let listener: ((bytes: number) => void) | null = null;
@@ -20,7 +22,7 @@ export function announceAllocation(bytes: number): void {
 /** Like `announceAllocation`, for a series of small allocations whose garbage adds up. */
 export function announcePart(bytes: number): void {
   unannouncedBytes += bytes;
-  if (unannouncedBytes < LARGE_BYTES) return;
+  if (bytes < LARGE_BYTES && unannouncedBytes < PARTS_BYTES) return;
   listener?.(unannouncedBytes);
   unannouncedBytes = 0;
 }
