@@ -58,7 +58,7 @@ export class LockKeys {
   }
 
   /**
-   * The earlier clients could store anything under the name of a lock, so a key that is certainly no ticket
+   * The earlier clients could store anything under the name of a lock, so a key that cannot be a ticket
    * does not delay this API. Any other key might be that of an unknown recipe.
    */
   readonly isTicket = (entry: KeyValue): boolean => {

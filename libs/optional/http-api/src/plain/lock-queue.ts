@@ -28,7 +28,7 @@ import { LockKeys, type LockState } from './lock-keys.js';
 /** The keys that a request examines if data is stored under the name of the lock. */
 const SCANNED_KEYS_MAX = 10_000;
 
-/** What the holder of a lock is told. */
+/** The result of a successful acquisition or renewal. */
 export interface Grant {
   readonly key: Uint8Array;
   readonly token: number;
@@ -73,8 +73,9 @@ export class LockQueue {
   async obstacle(state: LockState, ticket: KeyValue): Promise<KeyValue | undefined> {
     const { first, marker, legacyWaiter } = state;
     if (first === undefined || equalBytes(first.key, ticket.key)) {
-      // A legacy waiter needs several requests for the marker, and would lose every race for it.
-      const isOlder = (legacyWaiter?.createRevision ?? Infinity) < ticket.createRevision;
+      // A legacy waiter needs several requests for the marker, and would lose every race for it. It takes
+      // its last write for its place, so its create revision could make each wait for the other.
+      const isOlder = (legacyWaiter?.modRevision ?? Infinity) < ticket.createRevision;
       return marker ?? (isOlder ? legacyWaiter : undefined);
     }
     const range = predecessorOf(this.keys.prefix, ticket.createRevision);

@@ -187,6 +187,13 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(await send('PUT', B)).toBe('204');
   });
 
+  test('it stops waiting for such a waiter if that writes its key again', async () => {
+    await bench.send('PUT /api/keys/job.queue/older?ttl=3000');
+    const { reply } = await waiting(`PUT ${url(A, '&wait=5&ttl=3000')}`);
+    await bench.send('PUT /api/keys/job.queue/older?ttl=3000');
+    expect((await bench.settle(reply)).outcome).toBe('204');
+  });
+
   test('a permanent key with the name of the lock is an error, not a wait', async () => {
     await send('PUT', A, '&ttl=3000');
     const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
