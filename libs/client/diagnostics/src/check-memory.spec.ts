@@ -62,13 +62,20 @@ describe('the memory for stored data', () => {
     expect(diagnose(cluster(state(0.8, kind)))[0]?.cure).not.toContain('disarm');
   });
 
-  test('a revision that is already compacted is not advised again', () => {
-    const members = cluster(`${state(1.01)}etcd_debugging_mvcc_compact_revision 9\n`);
-    expect(commandsOf(diagnose(members, ALARMED)[0])).toEqual([
-      'alarm disarm',
-      'compaction REVISION && alarm disarm',
-    ]);
-  });
+  test.each([
+    [1.01, 'delete any existing key', ['compaction REVISION && alarm disarm']],
+    [0.95, 'write any key', ['alarm disarm', 'compaction REVISION']],
+  ])(
+    'at %d, a compacted revision is followed by a write that the member accepts',
+    (ratio, write, commands) => {
+      const [finding] = diagnose(
+        cluster(`${state(ratio)}etcd_debugging_mvcc_compact_revision 9\n`),
+        ALARMED,
+      );
+      expect(finding?.cure).toContain(write);
+      expect(commandsOf(finding)).toEqual(commands);
+    },
+  );
 
   test('below 100%, disarming does not depend on another compaction, which could fail', () => {
     const members = cluster(state(0.9));

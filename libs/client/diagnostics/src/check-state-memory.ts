@@ -78,8 +78,9 @@ function freeMemory(
         ({ metrics }) => metrics?.value('etcd_debugging_mvcc_compact_revision') === revision,
       );
       if (isCompacted) {
-        const first = disarms ? advice`run ${DISARM}, ` : '';
-        return advice`only a later compaction frees the keys that the last revision deleted, so ${first}write any key, and compact at the new revision: ${[compact('REVISION'), ...andDisarm]}${orRaise}`;
+        // A full member accepts only deletes.
+        const write = disarms ? 'delete any existing key' : 'write any key';
+        return advice`revision ${String(revision)} is already compacted; if the usage does not fall, ${write} and compact at the new revision, which frees the keys of the last delete: ${[compact('REVISION'), ...andDisarm]}${orRaise}${retentionText(members)}`;
       }
       return advice`compact the history: ${[compact(revision), ...andDisarm]}${orRaise}${retentionText(members)}`;
     }

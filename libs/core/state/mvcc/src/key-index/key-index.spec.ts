@@ -209,6 +209,7 @@ describe('KeyIndex', () => {
     [3, 45],
     [8, 40],
     [12, 90],
+    [15, 80],
     [30, 55],
     [1_000, 22],
   ])('with %i versions of each key, a version takes under %i bytes', (versions, bytesMax) => {

@@ -8,8 +8,8 @@ import { TYPED_ARRAY, type Tally } from '@conclave/base';
 
 export type NumberList = number[] | LongList;
 
-/** 16 older versions. Below that, a typed array saves no memory, and its frequent growth slows writes. */
-const SHORT_LENGTH_MAX = 64;
+/** 13 older versions. Below that, a typed array saves no memory, and its frequent growth slows writes. */
+const SHORT_LENGTH_MAX = 52;
 const BLOCK_BITS = 12;
 const BLOCK_LENGTH = 2 ** BLOCK_BITS;
 /** A list has at most this part of its length as spare capacity. */
@@ -95,8 +95,6 @@ function copyOf(list: NumberList, from: number, capacity: number): NumberList {
 }
 
 const ARRAY_BYTES = 48;
-/** V8 adds half of an array's length and 16 elements when it grows. The last exceeds any short list. */
-const ARRAY_CAPACITIES = [23, 52, 95];
 const LONG_LIST_BYTES = 120;
 
 /** Adds the memory of a list to `total`, or subtracts it if `sign` is -1. */
@@ -104,9 +102,8 @@ export function countList(list: NumberList | null, total: Tally, sign: number): 
   if (list === null) return;
   const { length } = list;
   if (Array.isArray(list)) {
-    const capacity =
-      length <= 4 ? length : (ARRAY_CAPACITIES.find((one) => one >= length) as number);
-    total.heapBytes += sign * (ARRAY_BYTES + 8 * capacity);
+    // V8 adds half of an array's length and 16 elements when it grows.
+    total.heapBytes += sign * (ARRAY_BYTES + 8 * (length <= 4 ? length : length <= 23 ? 23 : 52));
   } else {
     const blocks = list.blocks.length;
     total.heapBytes += sign * (LONG_LIST_BYTES + blocks * TYPED_ARRAY.heapBytes);
