@@ -54,6 +54,33 @@ test.each([
   await outcome((done) => disk.close(done));
 });
 
+test('a file is created although the directory was deleted after the last check', async () => {
+  const directory = temporaryDirectory();
+  const disk = new FileLogDisk(directory);
+  await outcome((done) => disk.create('a', 10, done));
+  fs.rmSync(directory, { recursive: true });
+  const created = outcome((done) => disk.create('b', 10, done));
+  const lost = new Promise((resolve) =>
+    disk.findLost((failure, names) => resolve(failure ?? names)),
+  );
+  expect(await created).toBe('ok');
+  expect(await lost).toEqual(['a']);
+  expect(fs.readdirSync(directory)).toEqual(['b']);
+  await outcome((done) => disk.close(done));
+});
+
+linuxOnly(test)('no file is created in another log that has replaced the directory', async () => {
+  const directory = temporaryDirectory();
+  const disk = new FileLogDisk(directory);
+  await outcome((done) => disk.create('a', 10, done));
+  fs.rmSync(directory, { recursive: true });
+  fs.mkdirSync(directory);
+  fs.writeFileSync(path.join(directory, 'mark'), '');
+  expect(await outcome((done) => disk.create('b', 10, done))).not.toBe('ok');
+  expect(fs.readdirSync(directory)).toEqual(['mark']);
+  await outcome((done) => disk.close(done));
+});
+
 test('files have mode 0600', async () => {
   const directory = temporaryDirectory();
   const disk = new FileLogDisk(directory);

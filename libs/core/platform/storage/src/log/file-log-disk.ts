@@ -146,11 +146,6 @@ export class FileLogDisk implements LogDisk {
     const end = this.#begin(`create ${name}`, done);
     if (end === null) return;
     this.#filling.add(name);
-    const open = (opened: (error: unknown) => void): void =>
-      this.#system.open(this.paths.of(name), CREATE_FLAGS, FILE_MODE, (error, fd) => {
-        if (error === null) this.#fds.set(name, fd);
-        opened(error);
-      });
     const fill = (error: unknown): void => {
       if (error !== null) return end(error);
       this.#fill(name, 0, bytes, (fillError) => {
@@ -167,7 +162,19 @@ export class FileLogDisk implements LogDisk {
         });
       });
     };
-    this.#checked(() => this.paths.use(open, fill), end);
+    this.#checked(() => this.paths.use((opened) => this.#openNew(name, true, opened), fill), end);
+  }
+
+  /** The directory may have been deleted since the last check, as by an `rm -r` during a repair. */
+  #openNew(name: string, mayRepeat: boolean, done: (error: unknown) => void): void {
+    this.#system.open(this.paths.of(name), CREATE_FLAGS, FILE_MODE, (error, fd) => {
+      if (error === null) this.#fds.set(name, fd);
+      if (error?.code !== 'ENOENT' || !mayRepeat) return done(error);
+      this.#findLost().then(
+        () => process.nextTick(() => this.#openNew(name, false, done)),
+        (failure: unknown) => process.nextTick(done, failure),
+      );
+    });
   }
 
   expedite(name: string): void {
@@ -230,8 +237,11 @@ export class FileLogDisk implements LogDisk {
   }
 
   findLost(done: (failure: DiskFailure | null, names: readonly string[]) => void): void {
-    const find = (): Promise<string[]> => this.#checkOwner().then(() => this.#lost.find());
-    this.#inspect('check the WAL files', find, [], done);
+    this.#inspect('check the WAL files', () => this.#findLost(), [], done);
+  }
+
+  #findLost(): Promise<string[]> {
+    return this.#checkOwner().then(() => this.#lost.find());
   }
 
   /** Calls `change`, which creates or deletes a file, unless the data directory was replaced. */

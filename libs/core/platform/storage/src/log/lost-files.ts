@@ -20,6 +20,8 @@ export class LostFiles {
   readonly #paths: LogPaths;
   readonly #files = new Map<string, OpenFile>();
   #device: number | null = null;
+  /** Searches run in turn, because one would take the directory that another creates for a foreign one. */
+  #search: Promise<unknown> = Promise.resolve();
 
   constructor(paths: LogPaths) {
     this.#paths = paths;
@@ -40,7 +42,13 @@ export class LostFiles {
   }
 
   /** Rejects if files are lost and cannot be replaced, or if another directory has replaced this one. */
-  async find(): Promise<string[]> {
+  find(): Promise<string[]> {
+    const found = this.#search.then(() => this.#find());
+    this.#search = found.catch(() => {});
+    return found;
+  }
+
+  async #find(): Promise<string[]> {
     await this.#inspect();
     // The directory comes second, because it may disappear with its files during their inspection.
     if (await this.#paths.pinned.isDisplaced()) {
