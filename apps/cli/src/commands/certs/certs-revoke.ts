@@ -48,7 +48,7 @@ import { isHostsDirectory, revokedByMember } from './issued-serials.js';
 
 export const certsRevoke = withFileErrors('certs', revoke, failureText);
 
-const NOT_COMMITTED = 'Warning: nothing was committed';
+const NOT_CONFIRMED = 'the cluster has not confirmed the revocation';
 
 interface RevokeCall extends RevocationOptions, Pick<CommandCall, 'out' | 'err'> {
   /** Also revokes a certificate that has open peer connections. */
@@ -73,12 +73,12 @@ async function revoke({ args, environment, out, err }: CommandCall): Promise<voi
   const force = flags.bool('force');
   const options = { directory, names, days, out, err, force, isListUseful, hasEndpoints };
   let cluster: Endpoints | null = null;
-  let obstacle = `the variables name no client certificate from the CA in ${directory}`;
+  let connectError: unknown = null;
   try {
     cluster = connect(directory, flags, environment);
   } catch (error) {
     if (!isListUseful) throw error;
-    obstacle = `cannot connect to the cluster: ${failureText(error)}`;
+    connectError = error;
   }
   if (names.length === 0 && (cluster === null || !existsSync(listIn(directory)))) {
     throw new UsageError('certs revoke requires a user name or a certificate file');
@@ -86,8 +86,15 @@ async function revoke({ args, environment, out, err }: CommandCall): Promise<voi
   await withDirectoryLock(directory, async () => {
     if (cluster !== null) return revokeInCluster(cluster, options).finally(() => cluster.close());
     out.line(offlineText(directory, await revokeCertificates(options)));
-    if (hasEndpoints || settingOf(flags, environment, 'cert') !== '')
-      err.print(`${NOT_COMMITTED}: ${obstacle}`);
+    if (connectError !== null) {
+      const reason = `${NOT_CONFIRMED}: cannot connect: ${failureText(connectError)}`;
+      if (hasEndpoints) throw new Error(reason, { cause: connectError });
+      err.print(`Warning: ${reason}`);
+    } else if (hasEndpoints || settingOf(flags, environment, 'cert') !== '') {
+      err.print(
+        `Warning: ${NOT_CONFIRMED}: the variables name no client certificate from the CA in ${directory}`,
+      );
+    }
   });
 }
 
@@ -164,19 +171,13 @@ async function fallBackToList(
   cause: unknown,
 ): Promise<void> {
   const { directory, out, err, isListUseful, hasEndpoints } = call;
-  const reason = `the cluster has not confirmed the revocation: ${failureText(cause)}`;
+  const reason = `${NOT_CONFIRMED}: ${failureText(cause)}`;
   const failure = (advice: string): Error => new Error(`${reason}\n${advice}`, { cause });
   // Servers may load the list, and every later revocation commits it.
   if (reason.includes(CERTIFICATE_IN_USE)) throw failure('Nothing was changed.');
-  if (plan.hasServer && !isUnsupported(cause) && !isListUseful) {
-    throw failure(
-      "A server's certificate is revoked only while all members respond. Start or remove those that are down, and repeat this command.",
-    );
-  }
+  const advice = adviceAfter(cause, plan);
+  if (plan.hasServer && !isUnsupported(cause) && !isListUseful) throw failure(advice);
   const summary = signsList(call) ? await writeRevocations(call, plan) : null;
-  const advice = isUnsupported(cause)
-    ? 'Upgrade the cluster to 0.6.0 or later, finalize the upgrade, and repeat this command.'
-    : 'Correct the error, and repeat this command.';
   try {
     if (isUnsupported(cause) && isHostsDirectory(directory)) {
       if (summary !== null) out.print(summaryText(summary));
@@ -191,7 +192,7 @@ async function fallBackToList(
       );
     } else if (summary !== null && isListUseful && (isUnsupported(cause) || !hasEndpoints)) {
       out.line(offlineText(directory, summary));
-      err.print(`${NOT_COMMITTED}: ${failureText(cause)}`);
+      err.print(`Warning: ${reason}`);
     } else {
       if (summary !== null) out.print(summaryText(summary));
       throw failure(
@@ -201,6 +202,14 @@ async function fallBackToList(
   } finally {
     retireUsers(call, plan);
   }
+}
+
+function adviceAfter(cause: unknown, { hasServer }: RevocationPlan): string {
+  if (isUnsupported(cause))
+    return 'Upgrade the cluster to 0.6.0 or later, finalize the upgrade, and repeat this command.';
+  return hasServer
+    ? "A server's certificate is revoked only while all members respond. Start or remove those that are down, and repeat this command."
+    : 'Correct the error, and repeat this command.';
 }
 
 function summaryText({ file, count }: RevocationSummary): string {
