@@ -65,7 +65,7 @@ async function ok(...args: string[]): Promise<string> {
   return stdout;
 }
 
-const NOT_COMMITTED = 'Warning: nothing was committed';
+const NOT_COMMITTED = 'Warning: the cluster has not confirmed the revocation';
 const failure = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) });
 
 function start(app: Bundle, name: string, flags: string[], env = {}, from = 'pki'): TestProcess {
@@ -284,12 +284,17 @@ test('a running command exits when its certificate is revoked, and warns of an o
   await until('all are served', () =>
     [...ofAnn, ofBob, leader].every(({ output }) => output !== ''),
   );
+  for (const type of ['crt', 'key'])
+    fs.copyFileSync(pki(`user-ann.${type}`), pki(`user-old.${type}`));
   await ok('certs', 'revoke', pki(), 'ann');
   await until('the commands exit', () => ofAnn.every(({ exit }) => exit !== null));
   for (const { exit, output } of ofAnn) {
     expect(output).toMatch(/Error: .*certificate serial \w+ revoked/);
     expect(exit).not.toMatchObject({ code: 0 });
   }
+  const doctor = run('old', 'doctor');
+  await until('doctor exits', () => doctor.exit !== null);
+  expect(doctor.output).toContain('issue a new certificate');
   expect(ofBob.output).not.toContain('Warning');
   await member.stop();
   await until('the watch warns', () => ofBob.output.includes('cannot reconnect'));
@@ -350,11 +355,7 @@ test('the command fails if a flag or a variable selects a cluster that does not 
   await ok('certs', 'init', at('other'), '--hosts', 'localhost', '--users', 'ann');
   const args = ['certs', 'revoke', at('other'), 'ann'];
   const stdout = expect.stringContaining('Nothing is enforced yet');
-  const incomplete = [
-    env,
-    { ETCDCTL_ENDPOINTS: memberUrl },
-    { ...env, ETCDCTL_CERT: at('deleted.crt') },
-  ];
+  const incomplete = [env, { ETCDCTL_ENDPOINTS: memberUrl }, { ETCDCTL_CERT: at('deleted.crt') }];
   for (const variables of incomplete) {
     const result = await runApp('cli', args, { env: variables });
     expect(result).toMatchObject({

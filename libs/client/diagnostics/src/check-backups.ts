@@ -176,7 +176,7 @@ function checkUploads({ state, lagSeconds }: ContinuousBackup): readonly Finding
   const lag = `${plural(Math.round(lagSeconds), 'second')} behind`;
   if (state === 'refused') {
     const what = 'continuous backup is stopped: this cluster cannot use the backup at its URL';
-    const cure = `the leader's log has the reason; set --backup-url to an empty location, or correct --backup-key-file`;
+    const cure = `the leader's log has the reason; unless the cluster should have been restored from that backup, set --backup-url to an empty location, or correct --backup-key-file`;
     return [{ ...warning, code: 'backup-failing', what, cure }];
   }
   if (state === 'failing') {

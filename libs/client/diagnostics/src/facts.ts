@@ -56,6 +56,14 @@ export interface BackupFacts {
   readonly bytes: number;
 }
 
+export interface SilentEndpoint {
+  readonly url: string;
+  /** The error, for display only. */
+  readonly fault: string;
+  /** Absent if the cause is unknown. */
+  readonly cause?: 'certificate-revoked';
+}
+
 /** What is known if no endpoint returned its status. */
 export interface EndpointFacts extends Pick<ClusterFacts, 'silent'> {
   /** Endpoints whose metrics report no leader. With authentication, only metrics work without one. */
@@ -75,7 +83,7 @@ export interface ClusterFacts {
   /** Each member's host also runs one gateway, as with Compose on three hosts. */
   readonly hasGatewayPerMember?: boolean;
   /** Configured endpoints that did not respond. */
-  readonly silent: readonly { readonly url: string; readonly fault: string }[];
+  readonly silent: readonly SilentEndpoint[];
   /** Why a linearizable read failed; '' if it succeeded; null if permission was denied. */
   readonly readFault: string | null;
   /** Why a request that goes through the Raft log failed; '' if it succeeded; null if none was sent. */

@@ -430,8 +430,8 @@ test.each([false, true])(
 );
 
 test('no-answer suggests only a new certificate if the current one is revoked', () => {
-  const fault = 'the server at https://a rejected the connection: certificate serial 1f revoked';
-  const [finding] = diagnoseCluster({ silent: [{ url: 'https://a', fault }] });
+  const silent = [{ url: 'https://a', fault: 'rejected', cause: 'certificate-revoked' } as const];
+  const [finding] = diagnoseCluster({ silent });
   expect(finding?.code).toBe('no-answer');
   expect(finding?.cure).toMatch(/^issue a new certificate[^;]*$/);
 });

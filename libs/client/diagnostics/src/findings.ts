@@ -1,6 +1,5 @@
 /** Runs every health check. `conclavectl doctor` and the console both use this. */
 import type { Survey } from '@conclave/recovery';
-import { CERTIFICATE_REVOKED } from '@conclave/wire';
 import { recoverCommands, runDoctor } from './advice/actions.js';
 import { advice, adviceText, renderAdvice } from './advice/advice.js';
 import { checkClientMemory } from './check-client-memory.js';
@@ -12,7 +11,14 @@ import { RECOVERY_ADVICE, checkForks, withholdUnsafeAdvice } from './check-quoru
 import { checkState } from './check-state.js';
 import { checkOverload } from './check-overload.js';
 import { checkProbes, checkStatusErrors } from './check-writes.js';
-import type { ClusterFacts, Diagnosis, EndpointFacts, Finding, FindingLevel } from './facts.js';
+import type {
+  ClusterFacts,
+  Diagnosis,
+  EndpointFacts,
+  Finding,
+  FindingLevel,
+  SilentEndpoint,
+} from './facts.js';
 import { checkQuotas } from './prefix-quotas.js';
 import { checkUpgrade } from './upgrade.js';
 import { PROCESS, type ServiceCommands } from './advice/service-commands.js';
@@ -67,20 +73,11 @@ const REVOKED_ADVICE = {
 };
 
 function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): readonly Finding[] {
-  const unreachable = facts.silent
-    .filter(({ url }) => !isMemberUrl(url, facts))
-    .map(({ url, fault }): Finding => {
-      return {
-        level: 'warning',
-        code: 'silent-endpoint',
-        what: `endpoint ${url} is unreachable: ${fault}`,
-        ...(CERTIFICATE_REVOKED.test(fault) ? REVOKED_ADVICE : ENDPOINT_ADVICE),
-      };
-    });
+  const silent = facts.silent.filter(({ url }) => !isMemberUrl(url, facts));
   if (!('members' in facts)) {
     return [
       ...(facts.leaderless ?? []).map(leaderlessEndpoint),
-      ...(isExplained ? [] : unreachable.map((one) => noAnswer(one, facts))),
+      ...(isExplained ? [] : silent.map((one) => noAnswer(one, facts))),
     ];
   }
   const known = [
@@ -95,17 +92,31 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
     ...checkEntryPoints(facts),
     ...checkUpgrade(facts.members),
   ];
-  return [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...unreachable];
+  return [
+    ...known,
+    ...checkProbes(facts, known),
+    ...checkMachines(facts),
+    ...silent.map(silentEndpoint),
+  ];
 }
 
-function noAnswer(silent: Finding, { hasPeerUrls, hasDataDirs }: EndpointFacts): Finding {
-  const critical: Finding = { ...silent, level: 'trouble', code: 'no-answer' };
-  if (CERTIFICATE_REVOKED.test(silent.what)) return critical;
+function silentEndpoint({ url, fault, cause }: SilentEndpoint): Finding {
+  return {
+    level: 'warning',
+    code: 'silent-endpoint',
+    what: `endpoint ${url} is unreachable: ${fault}`,
+    ...(cause === 'certificate-revoked' ? REVOKED_ADVICE : ENDPOINT_ADVICE),
+  };
+}
+
+function noAnswer(silent: SilentEndpoint, { hasPeerUrls, hasDataDirs }: EndpointFacts): Finding {
+  const critical: Finding = { ...silentEndpoint(silent), level: 'trouble', code: 'no-answer' };
+  if (silent.cause === 'certificate-revoked') return critical;
   const next = hasPeerUrls ? '' : advice`, or try: ${runDoctor('--peer-urls URLS')}`;
   const exited = hasDataDirs
     ? ''
     : '; if the members exit because of their data, run doctor on their hosts with --data-dir';
-  const cure = advice`${silent.cure}${exited}; a member that is still starting, or has started without a quorum, listens only on its peer URL, so read its log${next}`;
+  const cure = advice`${critical.cure}${exited}; a member that is still starting, or has started without a quorum, listens only on its peer URL, so read its log${next}`;
   return { ...critical, cure };
 }
 

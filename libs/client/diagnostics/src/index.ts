@@ -43,6 +43,7 @@ export {
   type Finding,
   type FindingLevel,
   type GatewayFacts,
+  type SilentEndpoint,
   type MemberFacts,
   type MemberStatusFacts,
   type PrefixFacts,

@@ -61,6 +61,15 @@ const PING = new Uint8Array(8);
 const PLAINTEXT_RESPONSE = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
 /** A server rejects a revoked or disallowed certificate with this response, in a single TLS record. */
 const FORBIDDEN = /^HTTP\/1\.1 403 .*?\r\n\r\n([ -~]{1,300})/s;
+const REJECTED = 'rejected the connection';
+
+/**
+ * Whether a call has ended with this message because the server rejected a revoked certificate. Its status is
+ * UNAVAILABLE, as for any failure to connect, and released servers give the reason only as text.
+ */
+export function isRevokedRejection(message: string): boolean {
+  return /^certificate serial \w+ revoked/.test(message.split(`${REJECTED}: `)[1] ?? '');
+}
 
 export class Http2ClientConnection implements ClientStreamOwner, ClientConnectionEvents, Pinger {
   readonly deadlines: DeadlineWheel;
@@ -96,7 +105,7 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
     socket.on('data', (chunk: Buffer) => {
       this.#keepalive.onReceived();
       const reason = this.#state === 'greeting' && FORBIDDEN.exec(chunk.toString('latin1'))?.[1];
-      if (reason) this.close(`the server at ${options.url} rejected the connection: ${reason}`);
+      if (reason) this.close(`the server at ${options.url} ${REJECTED}: ${reason}`);
       else this.#parser.push(chunk);
     });
     // Deferred, so that a large request does not block the event loop.
@@ -131,7 +140,7 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
     }
     // With TLS 1.3, the server rejects a client certificate after the handshake.
     const alert = /alert (.+)$/.exec(error.reason ?? '')?.[1];
-    if (alert !== undefined) return `the server at ${url} rejected the connection: tls: ${alert}`;
+    if (alert !== undefined) return `the server at ${url} ${REJECTED}: tls: ${alert}`;
     // A host name with several addresses has one error for each.
     const texts = error.errors?.map(({ message }) => message) ?? [error.message];
     const isUp = this.#state !== 'dialling';

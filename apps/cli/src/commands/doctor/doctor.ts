@@ -50,7 +50,7 @@ import {
   inspectDeployment,
 } from './deployment.js';
 import { type CopySources, findCopies, findVoters } from './find-copies.js';
-import { inspectCluster } from './inspect-cluster.js';
+import { inspectCluster, silentEndpoint } from './inspect-cluster.js';
 import { httpGet } from './inspect-member.js';
 import { formatRecoveryPlan, recoveryJson } from './plan-text.js';
 import { confirmedCommands } from './service-commands.js';
@@ -194,7 +194,7 @@ function factsAfter(
   if (surveyFindings(survey).some(({ level }) => level === 'trouble')) return { silent: [] };
   const { endpoints: urls } = connection;
   if (survey.copies.length + survey.notes.length === 0 || isResponding) throw error;
-  return { silent: urls.map((url) => ({ url, fault: failureText(error) })) };
+  return { silent: urls.map((url) => silentEndpoint(url, failureText(error))) };
 }
 
 function readCopySources(

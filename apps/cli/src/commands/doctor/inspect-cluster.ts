@@ -11,10 +11,12 @@ import {
   type MemberFacts,
   MetricsText,
   type PrefixFacts,
+  type SilentEndpoint,
   compareMemberNames,
   isLowOnSpace,
   reportsOverload,
 } from '@conclave/diagnostics';
+import { isRevokedRejection } from '@conclave/grpc-client';
 import { ClientError } from '@conclave/sdk';
 import {
   AlarmAction,
@@ -120,16 +122,20 @@ async function inspectGateways(
     .filter(({ metrics }) => !metrics.isOfMember);
 }
 
+export function silentEndpoint(url: string, fault: string): SilentEndpoint {
+  return isRevokedRejection(fault) ? { url, fault, cause: 'certificate-revoked' } : { url, fault };
+}
+
 async function queryEndpoints(
   endpoints: Endpoints,
   connection: ConnectionSettings,
-): Promise<{ statuses: Map<string, StatusResponse>; silent: { url: string; fault: string }[] }> {
+): Promise<{ statuses: Map<string, StatusResponse>; silent: SilentEndpoint[] }> {
   const statuses = new Map<string, StatusResponse>();
-  const silent: { url: string; fault: string }[] = [];
+  const silent: SilentEndpoint[] = [];
   await Promise.all(
     connection.endpoints.map(async (url) => {
       const result = await statusAt(endpoints, url);
-      if (typeof result === 'string') silent.push({ url, fault: result });
+      if (typeof result === 'string') silent.push(silentEndpoint(url, result));
       else statuses.set(url, result);
     }),
   );

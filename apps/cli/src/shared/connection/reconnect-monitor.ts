@@ -3,7 +3,7 @@
  * it changes nothing, because the command then tries every endpoint, and reports the error itself.
  */
 import { Status, type StatusCode } from '@conclave/base';
-import { CERTIFICATE_REVOKED } from '@conclave/wire';
+import { isRevokedRejection } from '@conclave/grpc-client';
 
 export class ReconnectMonitor {
   readonly #endpointCount: number;
@@ -24,7 +24,7 @@ export class ReconnectMonitor {
   ended(code: StatusCode, message: string, hasDeadline: boolean): StatusCode {
     if (this.#failures === null || code !== Status.UNAVAILABLE) return code;
     // No retry loop repeats this status.
-    if (CERTIFICATE_REVOKED.test(message)) return Status.PERMISSION_DENIED;
+    if (isRevokedRejection(message)) return Status.PERMISSION_DENIED;
     // A server closes the connection of an expired or untrusted certificate without a reason, as in an
     // outage. A failover is not reported: the lost stream and one attempt for each endpoint must fail.
     if (!hasDeadline && ++this.#failures === this.#endpointCount + 1)

@@ -155,7 +155,6 @@ export type { TimingStamp } from './raft/timing.js';
 export { type PriorityTable, type Priority, priorityOf, writePriority } from './priorities.js';
 export {
   CERTIFICATE_IN_USE,
-  CERTIFICATE_REVOKED,
   type MemberSurvey,
   NO_REVOCATIONS,
   REVOCATIONS_BYTES_MAX,

@@ -10,9 +10,6 @@ export const REVOCATIONS_FILE = 'revocations.json';
 /** The start of an error message, on which `conclavectl` matches. */
 export const CERTIFICATE_IN_USE = 'conclave: a member or gateway still uses the certificate';
 
-/** Matches the gRPC client's error for a connection whose certificate is revoked. */
-export const CERTIFICATE_REVOKED = /rejected the connection: certificate serial \w+ revoked/;
-
 /** A member's report for the checks that precede a revocation. */
 export interface MemberSurvey {
   readonly id: bigint;
