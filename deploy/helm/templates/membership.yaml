@@ -17,6 +17,10 @@ metadata:
 data:
   size: {{ len $names | quote }}
   initial-cluster: {{ join "," $peers | quote }}
+  {{- if and .Values.tls.enabled (not .Values.tls.allowPlaintext) }}
+  {{- /* Stops a rollback to a revision without TLS; see scale-down-job.yaml. */}}
+  requires-tls: "true"
+  {{- end }}
   {{- /* For each smaller size, the members that scale-down-job.yaml removes to reach it. */}}
   {{- range untilStep 1 (len $names) 1 }}
   remove-for-size-{{ . }}: {{ slice $names . | reverse | join "," | quote }}

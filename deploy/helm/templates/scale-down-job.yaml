@@ -9,6 +9,9 @@ A failed upgrade can update the ConfigMap but not the StatefulSet, whose removed
 an entry, the Job therefore looks for extra members in the member list. If the list is unavailable, it removes
 none, so a cluster that is down can still be upgraded.
 
+A rollback renders no template, so validate.yaml cannot reject one that turns TLS off. The Job of the target
+revision does that instead, before any object has changed.
+
 `helm template` always renders an installation, and `kubectl apply` cannot change a Job, so that name has a checksum.
 */}}
 {{- $checksum := list .Chart.Version .Values | toJson | sha256sum | trunc 8 -}}
@@ -39,6 +42,12 @@ spec:
             - sh
             - -c
             - |
+              {{- if not .Values.tls.enabled }}
+              if [ -n "$REQUIRES_TLS" ]; then
+                echo 'TLS cannot be turned off; nothing was changed. Roll back to a revision with TLS, or upgrade with tls.enabled=true' >&2
+                exit 1
+              fi
+              {{- end }}
               extra() { conclavectl member list | cut -d ' ' -f 3 | grep -x '{{ $name }}-[{{ .Values.members.replicas }}-9],' | sort -r | tr -d ,; }
               [ -n "$CONCLAVECTL_REMOVE_MEMBERS" ] || set -- $(extra)
               exec conclavectl member remove --ignore-missing "$@"
@@ -52,6 +61,9 @@ spec:
                   name: {{ $name }}-membership
                   key: remove-for-size-{{ .Values.members.replicas }}
                   optional: true
+            - name: REQUIRES_TLS
+              valueFrom:
+                configMapKeyRef: { name: {{ $name }}-membership, key: requires-tls, optional: true }
             {{- include "conclave.clientEnv" . | indent 12 }}
       {{- if .Values.tls.enabled }}
           volumeMounts:

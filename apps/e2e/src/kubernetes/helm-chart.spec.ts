@@ -135,6 +135,29 @@ withHelm(
   },
 );
 
+withHelm('the Job of a revision without TLS fails only if the cluster requires TLS', async () => {
+  const bin = mkdtempSync(join(directory, 'bin-'));
+  symlinkSync('/bin/true', join(bin, 'conclavectl'));
+  const plain = await render({});
+  const both = await render({ tls: { enabled: true, allowPlaintext: true } });
+  const secure = await render({ tls: { enabled: true } });
+  const change = (from: Manifest, to: Manifest) => {
+    const { command, env } = containerOf(jobOf(to, 'scale-down'));
+    const { name, key } = env.find((one: Manifest) => one.name === 'REQUIRES_TLS').valueFrom
+      .configMapKeyRef;
+    const REQUIRES_TLS = from[`ConfigMap/${name}`].data[key] ?? '';
+    const PATH = `${bin}:${process.env['PATH']}`;
+    return run(command[0], command.slice(1), { env: { PATH, REQUIRES_TLS } });
+  };
+  expect(await change(secure, plain)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('TLS cannot be turned off'),
+  });
+  expect(await change(secure, both)).toMatchObject({ code: 0 });
+  expect(await change(both, plain)).toMatchObject({ code: 0 });
+  expect(await change(plain, plain)).toMatchObject({ code: 0 });
+});
+
 withHelm(
   'the discovery token admits any number of pods, unless the values set a limit',
   async () => {
