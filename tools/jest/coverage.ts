@@ -18,6 +18,8 @@ const ROOT = path.join(__dirname, '../..');
 const SOURCE_MAP_COMMENT = /^\/\/# sourceMappingURL=data:application\/json;base64,/m;
 const PRODUCT =
   /^(libs|apps)\/(?!test-support\/|e2e\/|.*\/testing\/|.*\/generated\/|.*\.spec\.ts$)/;
+/** It runs the text of a function in a worker thread, where the counters do not exist. */
+const SENT_TO_WORKER = 'libs/core/platform/storage/src/rocksdb/compression.ts';
 
 export function instrumentSources(): void {
   const { createInstrumenter } = require('istanbul-lib-instrument') as {
@@ -26,7 +28,8 @@ export function instrumentSources(): void {
   const instrumenter = createInstrumenter({ autoWrap: true });
   const loader = require('../run.cjs') as { instrument(file: string, code: string): string };
   loader.instrument = (file, compiled) => {
-    if (!PRODUCT.test(path.relative(ROOT, file))) return compiled;
+    const name = path.relative(ROOT, file);
+    if (!PRODUCT.test(name) || name === SENT_TO_WORKER) return compiled;
     const [code = '', sourceMap = ''] = compiled.split(SOURCE_MAP_COMMENT);
     return instrumenter.instrumentSync(
       code,
