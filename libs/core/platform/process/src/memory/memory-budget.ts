@@ -18,9 +18,9 @@ const SHARED_MACHINE_BYTES_MAX = 1_536 * MIB;
 const SPARE_RESERVE_BYTES = 768 * MIB;
 
 export interface HeapBudget {
-  /** Both semi-spaces of V8's young generation. */
+  /** Both semi-spaces of V8's young generation. With plenty of memory, a very large request can exceed it. */
   readonly youngGenerationBytes: number;
-  /** How far the old generation may grow between two full collections. */
+  /** How far the old generation may grow between two full collections, or 30% of the heap if that is more. */
   readonly oldGenerationGrowthBytes: number;
 }
 
@@ -42,6 +42,7 @@ export interface MemberBudget extends HeapBudget {
 }
 
 export interface GatewayBudget extends HeapBudget {
+  /** Cached responses. Their hash table takes up to 7% more. */
   readonly readCacheBytes: number;
   readonly permissionCacheBytes: number;
   /** Events of shared watches that are retained for slow clients. */
