@@ -1,6 +1,7 @@
 /**
  * Generates mutants with Stryker's instrumenter. It compiles all mutants of a file into one source, in
- * which a call to a global function selects the active one.
+ * which a call to a global function selects the active one. Stryker's runners are not used, because they
+ * would start Jest for each mutant.
  */
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';

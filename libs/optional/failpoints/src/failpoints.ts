@@ -1,8 +1,8 @@
 import { parseDurationMs } from '@conclave/process';
 
 /**
- * The failpoints of a member, with etcd's names. docs/internals/testing.md describes where each one
- * is. `raftDropPeer` is Conclave's own: its value lists the members to drop traffic to and from, as
+ * The failpoints of a member, with etcd's names. `hooks.ts` defines where each one triggers.
+ * `raftDropPeer` is Conclave's own: its value lists the members to drop traffic to and from, as
  * comma-separated hex IDs. So is `applyThrow`: applying an entry that contains its value throws.
  */
 export const FAILPOINT_NAMES = [
