@@ -40,6 +40,8 @@ async function enableTls(stack: Stack, heading: string): Promise<void> {
   assert.equal((await httpGet(`http://${stack.address('GATEWAY2_PORT')}/version`)).status, 400);
   const withoutTls = 'COMPOSE_FILE=docker-compose.yml sh deploy/rolling-update.sh';
   await assert.rejects(stack.shell(withoutTls), /does not list deploy\/secure.yml/);
+  await stack.follow(heading, 3);
+  assert.ok(fs.statSync(path.join(stack.directory, 'certs/user-root.p12')).size > 0);
   // The remaining sections must work with authentication too.
   await stack.conclavectl('user add root --no-password');
   await stack.conclavectl('auth enable');
