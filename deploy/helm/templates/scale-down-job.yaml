@@ -28,6 +28,7 @@ metadata:
   annotations:
     helm.sh/hook: pre-upgrade,pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 1
   activeDeadlineSeconds: 280
@@ -44,7 +45,7 @@ spec:
             - |
               {{- if not .Values.tls.enabled }}
               if [ -n "$REQUIRES_TLS" ]; then
-                echo 'TLS cannot be turned off; nothing was changed. Roll back to a revision with TLS, or upgrade with tls.enabled=true' >&2
+                echo 'TLS cannot be turned off; nothing was changed. If the release is now pending-rollback, roll back to the revision that helm history shows as deployed' >&2
                 exit 1
               fi
               {{- end }}

@@ -281,17 +281,17 @@ async function enableTls(release: Release): Promise<string> {
       await release.apply(values);
       await namespace.kubectl('rollout', 'status', `statefulset/${NAME}`);
     });
-  const plaintext = JSON.parse(await namespace.helm('status', NAME, '-o=json')) as {
-    version: number;
-  };
+  const revision = async (): Promise<string> =>
+    `${(JSON.parse(await namespace.helm('status', NAME, '-o=json')) as { version: number }).version}`;
+  const plaintext = await revision();
   await assert.rejects(release.apply({ 'tls.enabled': true }), /tls.allowPlaintext=true/);
   const first = await change({ 'tls.allowPlaintext': true });
   release.usesTls = true;
   await release.connect();
   const second = await change({ 'tls.allowPlaintext': false });
-  await assert.rejects(namespace.helm('rollback', NAME, `${plaintext.version}`), /scale-down/);
-  assert.match(await namespace.kubectl('logs', `job/${NAME}-scale-down`), /cannot be turned off/);
-  await release.apply({});
+  const secure = await revision();
+  await assert.rejects(namespace.helm('rollback', NAME, plaintext), /TLS cannot be turned off/);
+  await namespace.helm('rollback', NAME, secure, '--wait');
   assert.deepEqual(await memberIds(release), ids, 'members must keep their data');
   const urls = (await release.members()).flatMap((one) => [...one.peerURLs, ...one.clientURLs]);
   assert.doesNotMatch(urls.join(), /http:/);
