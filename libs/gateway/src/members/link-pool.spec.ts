@@ -22,6 +22,8 @@ class PoolFixture {
   clusterId = 7n;
   /** The IDs of the links that the router has. */
   readonly routed = new Set<number>();
+  /** The IDs of the links whose last report lets the router use them. */
+  readonly usable = new Set<number>();
   /** The last member list that the router received. */
   list: MembersFrame['members'] = [];
 
@@ -32,7 +34,8 @@ class PoolFixture {
       linkUp: ({ linkId }) => void this.routed.add(linkId),
       linkDown: (linkId) => expect(this.routed.delete(linkId)).toBe(true),
       timelineChanged() {},
-      memberReport: (linkId, { members }) => {
+      memberReport: (linkId, { members, isExcluded }) => {
+        this.usable[isExcluded ? 'delete' : 'add'](linkId);
         expect(this.routed.has(linkId)).toBe(true);
         this.list = members;
       },
@@ -106,10 +109,11 @@ class PoolFixture {
     this.clock.run(1_000);
   }
 
-  /** Makes the member at `url` report a leader in the epoch `id`. */
+  /** Makes the member at `url` report a leader in the epoch `id`, or without an epoch if that is 0. */
   reportEpoch(url: string, id: number): void {
-    const timeline = { origin: 1, appliedIndex: 9, epochs: [{ index: 5, id }] };
-    const members = [{ id: 1n, name: url, linkUrls: [], learner: false }];
+    const timeline = { origin: id && 1, appliedIndex: 9, epochs: id ? [{ index: 5, id }] : [] };
+    const ids = [...new Set(this.#ids.values())];
+    const members = ids.map((one) => ({ id: one, name: url, linkUrls: [], learner: false }));
     const applied = { appliedTerm: 3, appliedIndex: 9, timeline };
     this.#links.get(url)?.members({ type: 'members', term: 3, leaderId: 1n, ...applied, members });
     this.clock.run(1_000);
@@ -291,4 +295,15 @@ test('keeps one of two links to a member whose timeline it ignored at first', ()
   expect(fixture.linked).toBe('alias');
   fixture.stop('alias');
   expect(fixture.linked).toBe('url');
+});
+
+test('a change of the timeline ends the use of the previous one at once', () => {
+  const fixture = new PoolFixture({ a: 1n, b: 2n }, 'a', 'b');
+  fixture.reportEpoch('a', 7);
+  fixture.clock.run(10_000);
+  fixture.reportEpoch('b', 0);
+  const [stranger, ...others] = fixture.usable;
+  expect(others).toEqual([]);
+  fixture.reportEpoch('a', 7);
+  expect([...fixture.usable]).toEqual([...fixture.routed].filter((id) => id !== stranger));
 });

@@ -14,6 +14,7 @@
  */
 import { type Channel, assert, hexId } from '@conclave/base';
 import {
+  PROVISIONAL_MS,
   START_MS,
   ServedTimeline,
   chooseFirstCluster,
@@ -58,11 +59,10 @@ interface HeldLink {
 }
 
 const NO_AUTH_REPORT = { appliedIndex: 0, isAuthEnabled: false };
+const EXCLUDED = { leaderId: 0n, term: 0, members: [], isExcluded: true };
 const ENDPOINTS_MAX = 256;
 /** Without any link for this long, the member list may be older than the DNS records. */
 const LIST_TRUSTED_MS = 60_000;
-/** Later, another cluster at most seeds suggests reused addresses, rather than the end of an outage. */
-const PROVISIONAL_MS = 3_600_000;
 const CHOICE_WITHDRAWN = 'most endpoints belong to another cluster';
 const ENDPOINTS_ADVICE =
   'start the missing members, or restart the gateway with only the current members in --endpoints';
@@ -467,6 +467,8 @@ export class LinkPool {
       advice: 'this is expected after a restore; otherwise run `conclavectl doctor`',
     });
     this.#forgetPositions();
+    // The router would otherwise use the previous timeline until its last reports are too old.
+    for (const id of this.#linked.values()) this.#router.memberReport(id, EXCLUDED);
     this.#router.timelineChanged();
     return true;
   }
@@ -537,7 +539,7 @@ export class LinkPool {
   #dropUnlisted(): void {
     for (const endpoint of this.#endpoints.values()) {
       const { isSeed, isListed, dial, memberId, lastMemberId } = endpoint;
-      if (isSeed || isListed) continue;
+      if (isSeed || isListed || this.#timeline.awaits(endpoint.url)) continue;
       const hasMoved = dial === null || (memberId === 0n && this.#linked.has(lastMemberId));
       if (hasMoved || !this.#list.some(({ id }) => id === lastMemberId)) this.#forget(endpoint);
     }

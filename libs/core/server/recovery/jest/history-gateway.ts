@@ -24,20 +24,18 @@ export class HistoryGateway {
   readonly #polls = new Set<() => void>();
   readonly #hosts = new Map<Channel, HostWithData>();
 
-  constructor(history: ClusterHistory) {
+  constructor(history: ClusterHistory, endpoints = history.initial) {
     this.#history = history;
     const links = new Map<number, HostWithData | undefined>();
     const ports = { clock: this.#clock, probe: NO_PROBE, dial: this.#dial };
-    const seeds = history.initial.map(({ url }) => url);
+    const seeds = endpoints.map(({ url }) => url);
     void new LinkPool({ orphanMs: 10_000 }, ports, seeds, {
       linkUp: ({ linkId, channel }) => void links.set(linkId, this.#hosts.get(channel)),
       linkDown: (linkId) => void links.delete(linkId),
-      timelineChanged: () => {
-        this.changes++;
-        this.served = [];
-      },
+      timelineChanged: () => void this.changes++,
       memberReport: (linkId, { leaderId }) => {
         const host = links.get(linkId);
+        this.served = this.served.filter((one) => one !== host);
         if (leaderId !== 0n && host !== undefined) this.served.push(host);
       },
     });

@@ -358,6 +358,29 @@ function findLostCluster(mistake: 'forced member' | 'stranger'): Property {
   });
 }
 
+/** With one endpoint, the gateway has the other addresses only from the member list. */
+const findRetainedStranger: Property = (history, random) => {
+  const host = random.pick(history.initial);
+  const gateway = new HistoryGateway(history, random.pick([[host], history.initial]));
+  history.step(['start all']);
+  settle(history, gateway);
+  const [leader] = history.leaders;
+  if (leader === undefined || history.running.length < 3 || !hasEpochs(leader.disk))
+    return undefined;
+  const others = history.running.filter((one) => one !== host);
+  history.bootstrapStranger(host, leader.disk.clusterId);
+  if (random.chance(0.5)) settle(history, gateway);
+  for (const one of others) history.step(['crash'], one);
+  settle(history, gateway);
+  if (random.chance(0.5)) history.step(['finalize']);
+  settle(history, gateway);
+  for (const one of others) history.step(['start'], one);
+  settle(history, gateway);
+  if (gateway.served.length === 0) return 'the gateway serves nothing';
+  if (!gateway.served.some((one) => one === host)) return undefined;
+  return `the gateway serves the stranger ${gateway.served.length > 1 ? 'too' : 'alone'}`;
+};
+
 test('the member, the command and the gateway find the true relation, or report it as unknown', () =>
   check(afterEachStep((history) => findWrongRelation(history) ?? findWrongComparison(history))));
 
@@ -377,6 +400,9 @@ test.each(['forced member', 'stranger'] as const)(
   'a gateway returns to its cluster after an outage beside a %s',
   (mistake) => check(findLostCluster(mistake)),
 );
+
+test("a gateway returns to its cluster from a stranger at a member's address", () =>
+  check(findRetainedStranger));
 
 test.each([[['wipe all', 'start all']], [['back up', 'restore']]])(
   'a gateway follows %j',

@@ -135,6 +135,7 @@ export {
   selectCluster,
 } from './operator/survey.js';
 export {
+  PROVISIONAL_MS,
   START_MS,
   chooseFirstCluster,
   chooseSuccessor,

@@ -31,6 +31,8 @@ type Cluster = readonly Responder[];
 const RESPONSE_MS = 1_000;
 /** The time for members that start together with the gateway. */
 export const START_MS = 10_000;
+/** How long a provisional choice can be withdrawn. A cluster that appears later suggests a mistake. */
+export const PROVISIONAL_MS = 3_600_000;
 
 /** `urls` are the seeds and those from discovery. `waitedMs` counts from the first response. */
 export function chooseFirstCluster(

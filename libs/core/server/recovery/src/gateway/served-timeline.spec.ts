@@ -214,6 +214,51 @@ describe('a member without an epoch', () => {
   });
 });
 
+describe('after data without an epoch has displaced the served timeline', () => {
+  const STRANGER = { ...report([], 99), members: voters(3n) };
+  const FINALIZED = { ...report([5], 100), members: voters(3n) };
+  const HOUR_MS = 3_600_000;
+  let served: ServedTimeline;
+
+  beforeEach(() => {
+    served = new ServedTimeline();
+    const members = [{ id: 1n, name: '', linkUrls: ['http://m1'], learner: false }];
+    served.check(1, { ...report([7, 8], 25), members }, 0, 41n);
+    expect(served.check(2, STRANGER, 20_000, 42n)).toBe('changed');
+  });
+
+  test.each([
+    ['has a leader', report([7, 8, 9], 35), 'changed'],
+    ['has no leader', report([7, 8], 25, 0n), 'unknown'],
+    ['was forced', recovered(FORK), 'changed'],
+    ['was restored', recovered(report([6], 12)), 'changed'],
+    ['was reverted', FORK, 'other'],
+  ])('a member of that timeline which %s', (_name, frame, expected) => {
+    expect(served.check(3, frame, 20_100, 43n)).toBe(expected);
+  });
+
+  test.each([
+    ['no epoch', STRANGER, 'unknown'],
+    ['an epoch', FINALIZED, 'other'],
+  ])('the return ends the use of a stranger with %s', (_name, frame, expected) => {
+    expect(served.check(2, frame, 20_100, 42n)).toBe('same');
+    expect(served.awaits('http://m1')).toBe(true);
+    expect(served.check(1, report([7, 8], 25), 20_200, 41n)).toBe('changed');
+    expect(served.check(2, frame, 20_300, 42n)).toBe(expected);
+    expect(served.awaits('http://m1')).toBe(false);
+  });
+
+  test.each([
+    ['still has no epoch', STRANGER, 2 * HOUR_MS, 'changed'],
+    ['has had an epoch for less than an hour', FINALIZED, HOUR_MS - 1, 'changed'],
+    ['has had an epoch for an hour', FINALIZED, HOUR_MS, 'other'],
+    ['has been recovered', recovered(FINALIZED), 100, 'other'],
+  ])('that timeline returns when the served one %s', (_name, frame, ms, expected) => {
+    for (const nowMs of [30_000, 30_000 + ms]) served.check(2, frame, nowMs, 42n);
+    expect(served.check(1, report([7, 8], 25), 30_000 + ms, 41n)).toBe(expected);
+  });
+});
+
 test('an idle cluster is not used beside, or after, the recovery that has replaced it', () => {
   const served = serving();
   expect(served.check(2, recovered(report([7, 8, 9], 35)), 100)).toBe('same');

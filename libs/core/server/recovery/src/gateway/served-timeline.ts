@@ -11,12 +11,14 @@
  * a new cluster, or to an idle one that the recovery has replaced. It is not used until its next entries show
  * which, so that the gateway does not serve a cluster that it would reject a moment later.
  *
- * The exception is data without an epoch that keeps the only leader. It is followed, although it may be a
- * clone or a disk from before the first epoch, because a cluster that is not finalized looks the same.
+ * Data without an epoch that keeps the only leader is followed, because a cluster that is not finalized looks
+ * like that. So do a clone and a stranger, so that choice is provisional: the gateway retains the displaced
+ * timeline, and returns to it as soon as it has a leader again.
  */
 import { type MembersFrame, SUMMARY_EPOCHS_MAX, type TimelineSummary } from '@conclave/wire';
 import { copyOfSummary } from '../model/data-copy.js';
 import { areForked } from '../model/timelines.js';
+import { PROVISIONAL_MS } from './cluster-choice.js';
 
 /** Longer than an election. */
 const LEADERLESS_MS = 10_000;
@@ -28,39 +30,68 @@ const FIRST_EPOCH_MS = 10_000;
 const LEFT_ORIGINS_MAX = 64;
 const INCARNATIONS_MAX = 64;
 
+/** A timeline, as of the most recent report with a leader. */
+interface Timeline {
+  summary: TimelineSummary;
+  recoveryStamp: number;
+  term: number;
+  members: MembersFrame['members'];
+  /** The sequence number of the last report with a leader. */
+  leaderReport: number;
+}
+
+/** A timeline that the gateway has left for data without an epoch. */
+interface DisplacedTimeline extends Timeline {
+  readonly incarnations: bigint[];
+  /** It is forgotten once the served timeline has had an epoch for `PROVISIONAL_MS`. */
+  untilMs: number;
+}
+
 /** A link whose reports do not reach the router. */
 interface UnusedLink {
   /** A member sends its list only after a change, which may be before its timeline is served. */
   members: MembersFrame['members'];
-  /** The served timeline has reported a leader since that list arrived. */
-  isBesideLeader: boolean;
+  /** The sequence number of the report with that list. */
+  listReport: number;
   /** Since when a member whose timeline is unknown has had the only leader. */
   unknownSinceMs: number | null;
 }
 
+/** A report, and what the gateway knows about its sender. */
+interface Report extends MembersFrame {
+  readonly timeline: TimelineSummary;
+  readonly incarnation: bigint;
+  readonly isOutsider: boolean;
+}
+
+type Result = 'same' | 'other' | 'unknown' | 'changed';
+
 export class ServedTimeline {
-  /** The most recent summary of the timeline. */
-  #summary: TimelineSummary | null = null;
-  #recoveryStamp = 0;
-  #term = 0;
-  #voters: readonly bigint[] = [];
+  #served: Timeline | null = null;
+  #displaced: DisplacedTimeline | null = null;
+  #reportCount = 0;
   readonly #leftOrigins: number[] = [];
   /** Of the members that have served. A restore creates new ones, and a clone keeps its own. */
-  readonly #incarnations: bigint[] = [];
+  #incarnations: bigint[] = [];
   /** For each link to a member of the timeline, when it last reported a leader. */
   readonly #leaderMs = new Map<number, number>();
   readonly #unused = new Map<number, UnusedLink>();
 
   get summary(): TimelineSummary | null {
-    return this.#summary;
+    return this.#served?.summary ?? null;
   }
 
   get recoveryStamp(): number {
-    return this.#recoveryStamp;
+    return this.#served?.recoveryStamp ?? 0;
   }
 
   hasLeader(nowMs: number): boolean {
     return [...this.#leaderMs.values()].some((ms) => nowMs - ms < LEADERLESS_MS);
+  }
+
+  /** Reports whether the displaced timeline may return at `url`, which must then still be dialed. */
+  awaits(url: string): boolean {
+    return this.#displaced?.members.some(({ linkUrls }) => linkUrls.includes(url)) ?? false;
   }
 
   /**
@@ -74,59 +105,28 @@ export class ServedTimeline {
     nowMs: number,
     incarnation = 0n,
     isOutsider = false,
-  ): 'same' | 'other' | 'unknown' | 'changed' {
-    const { timeline, leaderId, recoveryStamp = 0 } = frame;
+  ): Result {
+    const { timeline } = frame;
     if (timeline === undefined) return 'same';
-    const summary = this.#summary;
-    const relation = summary === null ? 'same' : this.#compare(frame, timeline, summary);
-    const isOther = summary !== null && relation !== 'same';
-    const link = this.#unused.get(linkId) ?? {
-      members: [],
-      isBesideLeader: false,
-      unknownSinceMs: null,
-    };
-    if (frame.members.length > 0) [link.members, link.isBesideLeader] = [frame.members, false];
-    const { members } = link;
-    if (isOther) {
+    this.#reportCount++;
+    this.#expireDisplaced(nowMs);
+    const link = this.#unused.get(linkId) ?? { members: [], listReport: 0, unknownSinceMs: null };
+    if (frame.members.length > 0)
+      [link.members, link.listReport] = [frame.members, this.#reportCount];
+    const report = { ...frame, members: link.members, timeline, incarnation, isOutsider };
+    const reference = this.#referenceFor(report);
+    const result = reference === null ? 'same' : this.#decide(report, link, reference, nowMs);
+    if (result !== 'same') {
       this.#unused.set(linkId, link);
       this.#leaderMs.delete(linkId);
-      const hasOnlyLeader = leaderId !== 0n && !this.hasLeader(nowMs);
-      link.unknownSinceMs =
-        hasOnlyLeader && relation === 'unknown' ? (link.unknownSinceMs ?? nowMs) : null;
-      const hasWaited = nowMs - (link.unknownSinceMs ?? nowMs) >= FIRST_EPOCH_MS;
-      // A cluster that is bootstrapped at the address of a removed first member gets the same ID.
-      const isStranger = isOutsider && recoveryStamp === 0 && timeline.origin !== summary.origin;
-      const isSuccessor =
-        relation === 'unknown'
-          ? timeline.origin === 0 && (hasWaited || timeline.appliedIndex >= summary.appliedIndex)
-          : !link.isBesideLeader &&
-            this.#isRecovered({ ...frame, members }, timeline, summary, incarnation);
-      // A member sends no list until it has published itself, which completes a recovery.
-      if (!hasOnlyLeader || members.length === 0 || isStranger || !isSuccessor)
-        return hasWaited ? 'other' : relation;
-      // Data without an epoch does not prove that the served timeline was replaced, so that may return.
-      if (timeline.origin === 0) this.#incarnations.length = 0;
-      else if (this.#leftOrigins.push(summary.origin) > LEFT_ORIGINS_MAX) this.#leftOrigins.shift();
     }
-    const known = this.#incarnations;
-    if (
-      incarnation !== 0n &&
-      !known.includes(incarnation) &&
-      known.push(incarnation) > INCARNATIONS_MAX
-    )
-      known.shift();
-    if (leaderId === 0n) return 'same';
+    if (result === 'other' || result === 'unknown') return result;
+    if (result === 'changed' && reference !== null) this.#leave(report, reference, nowMs);
+    if (incarnation !== 0n) remember(this.#incarnations, incarnation, INCARNATIONS_MAX);
+    if (frame.leaderId === 0n) return result;
     this.#leaderMs.set(linkId, nowMs);
-    for (const other of this.#unused.values()) other.isBesideLeader = true;
-    if (timeline.origin === summary?.origin)
-      this.#recoveryStamp = Math.max(this.#recoveryStamp, recoveryStamp);
-    if (isOther || timeline.appliedIndex >= (summary?.appliedIndex ?? 0)) {
-      if (timeline.origin !== summary?.origin) this.#recoveryStamp = recoveryStamp;
-      this.#summary = timeline;
-      this.#term = frame.term;
-      if (members.length > 0) this.#voters = members.flatMap((m) => (m.learner ? [] : m.id));
-    }
-    return isOther ? 'changed' : 'same';
+    this.#record(report, result === 'changed');
+    return result;
   }
 
   /** Returns the last list that arrived while the link was unused. Call it once the link is served. */
@@ -141,43 +141,105 @@ export class ServedTimeline {
     this.#unused.delete(linkId);
   }
 
-  #compare(
-    frame: MembersFrame,
-    timeline: TimelineSummary,
-    served: TimelineSummary,
-  ): 'same' | 'other' | 'unknown' {
-    if (areForked(copyOfSummary(served), copyOfSummary(timeline))) return 'other';
-    if (this.#isFarBehind(frame, served)) return 'other';
-    if (served.origin === 0) return 'same';
-    const { recoveryStamp = this.#recoveryStamp } = frame;
-    return timeline.origin === 0 || recoveryStamp < this.#recoveryStamp ? 'unknown' : 'same';
+  #expireDisplaced(nowMs: number): void {
+    const displaced = this.#displaced;
+    if (displaced === null) return;
+    if (this.summary?.origin === 0) displaced.untilMs = nowMs + PROVISIONAL_MS;
+    if (nowMs >= displaced.untilMs || this.recoveryStamp > displaced.recoveryStamp)
+      this.#displaced = null;
   }
 
-  /** Reports whether an operator created the frame's timeline in order to replace the served one. */
-  #isRecovered(
-    frame: MembersFrame,
-    { origin }: TimelineSummary,
-    served: TimelineSummary,
-    incarnation: bigint,
-  ): boolean {
-    const { members, recoveryStamp } = frame;
+  /** The members of the displaced timeline, and its recoveries, are treated as if it were still served. */
+  #referenceFor({ timeline, incarnation, recoveryStamp = 0 }: Report): Timeline | null {
+    const displaced = this.#displaced;
+    if (displaced === null) return this.#served;
+    if (timeline.origin === displaced.summary.origin) return displaced;
+    const isNew = !this.#incarnations.includes(incarnation);
+    return isNew && recoveryStamp > displaced.recoveryStamp ? displaced : this.#served;
+  }
+
+  #decide(report: Report, link: UnusedLink, reference: Timeline, nowMs: number): Result {
+    const { timeline, leaderId, members, recoveryStamp = 0 } = report;
+    const { summary } = reference;
+    const relation = compare(report, reference);
+    const isServed = reference === this.#served;
+    if (relation === 'same') return isServed ? 'same' : leaderId === 0n ? 'unknown' : 'changed';
+    const hasOnlyLeader = leaderId !== 0n && !(isServed && this.hasLeader(nowMs));
+    link.unknownSinceMs =
+      hasOnlyLeader && relation === 'unknown' ? (link.unknownSinceMs ?? nowMs) : null;
+    const hasWaited = nowMs - (link.unknownSinceMs ?? nowMs) >= FIRST_EPOCH_MS;
+    // A cluster that is bootstrapped at the address of a removed first member gets the same ID.
+    const isStranger =
+      report.isOutsider && recoveryStamp === 0 && timeline.origin !== summary.origin;
+    const isSuccessor =
+      relation === 'unknown'
+        ? timeline.origin === 0 && (hasWaited || timeline.appliedIndex >= summary.appliedIndex)
+        : link.listReport > reference.leaderReport && this.#isRecovered(report, reference);
+    // A member sends no list until it has published itself, which completes a recovery.
+    if (hasOnlyLeader && members.length > 0 && !isStranger && isSuccessor) return 'changed';
+    return hasWaited ? 'other' : relation;
+  }
+
+  /** Reports whether an operator created the report's timeline in order to replace `old`. */
+  #isRecovered(report: Report, old: Timeline): boolean {
+    const { members, recoveryStamp, incarnation } = report;
+    const { origin } = report.timeline;
     const stamp = recoveryStamp ?? 0;
-    if (stamp !== this.#recoveryStamp) return stamp > this.#recoveryStamp;
+    if (stamp !== old.recoveryStamp) return stamp > old.recoveryStamp;
     if (stamp > 0 || origin === 0) return false;
     // A clone from before the first epoch has another origin too.
-    if (origin !== served.origin && !this.#incarnations.includes(incarnation))
+    if (origin !== old.summary.origin && !this.#incarnations.includes(incarnation))
       return !this.#leftOrigins.includes(origin);
     // Before finalization, the only trace of `--force-new-cluster` is that it removed voters.
-    const hasAllVoters = this.#voters.every((id) => members.some((member) => member.id === id));
+    const hasAllVoters = old.members.every(
+      ({ id, learner }) => learner || members.some((member) => member.id === id),
+    );
     return recoveryStamp === undefined && !hasAllVoters;
   }
 
-  /** Detects a leader from before the oldest listed epoch, for which the summaries show no fork. */
-  #isFarBehind(
-    { leaderId, term, appliedIndex }: MembersFrame,
-    { epochs }: TimelineSummary,
-  ): boolean {
-    if (epochs.length < SUMMARY_EPOCHS_MAX || leaderId === 0n) return false;
-    return term < this.#term && appliedIndex < (epochs[0]?.index ?? 0);
+  #leave({ timeline }: Report, reference: Timeline, nowMs: number): void {
+    const displaced = this.#displaced;
+    this.#leaderMs.clear();
+    if (timeline.origin === 0) {
+      const incarnations = this.#incarnations.splice(0);
+      this.#displaced ??= { ...reference, incarnations, untilMs: nowMs + PROVISIONAL_MS };
+      return;
+    }
+    remember(this.#leftOrigins, this.summary?.origin ?? 0, LEFT_ORIGINS_MAX);
+    if (reference !== displaced) return;
+    this.#served = reference;
+    this.#incarnations = displaced.incarnations;
+    this.#displaced = null;
   }
+
+  #record({ timeline: summary, term, members, recoveryStamp = 0 }: Report, isNew: boolean): void {
+    const served = (this.#served ??= { summary, term, members, recoveryStamp, leaderReport: 0 });
+    served.leaderReport = this.#reportCount;
+    const hasSameOrigin = summary.origin === served.summary.origin;
+    if (hasSameOrigin) served.recoveryStamp = Math.max(served.recoveryStamp, recoveryStamp);
+    if (!isNew && summary.appliedIndex < served.summary.appliedIndex) return;
+    if (!hasSameOrigin) served.recoveryStamp = recoveryStamp;
+    served.summary = summary;
+    served.term = term;
+    if (members.length > 0) served.members = members;
+  }
+}
+
+function compare(report: Report, known: Timeline): 'same' | 'other' | 'unknown' {
+  const { timeline, recoveryStamp = known.recoveryStamp } = report;
+  if (areForked(copyOfSummary(known.summary), copyOfSummary(timeline))) return 'other';
+  if (isFarBehind(report, known)) return 'other';
+  if (known.summary.origin === 0) return 'same';
+  return timeline.origin === 0 || recoveryStamp < known.recoveryStamp ? 'unknown' : 'same';
+}
+
+/** Detects a leader from before the oldest listed epoch, for which the summaries show no fork. */
+function isFarBehind({ leaderId, term, appliedIndex }: Report, known: Timeline): boolean {
+  const { epochs } = known.summary;
+  if (epochs.length < SUMMARY_EPOCHS_MAX || leaderId === 0n) return false;
+  return term < known.term && appliedIndex < (epochs[0]?.index ?? 0);
+}
+
+function remember<T>(recent: T[], value: T, countMax: number): void {
+  if (!recent.includes(value) && recent.push(value) > countMax) recent.shift();
 }
