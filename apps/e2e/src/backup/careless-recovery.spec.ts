@@ -169,6 +169,42 @@ test('members restore the same state although the backup grows between their com
   expect(points).toEqual([expect.any(String), points[0]]);
 });
 
+test('a restore requires lost-writes for a fork at a lower term, but not for an ancestor', async () => {
+  await start(1, withBackup);
+  const at = (name: string): string => join(cluster.directory, name);
+  const saveAs = async (name: string): Promise<void> => {
+    await m1.process.stop();
+    fs.cpSync(m1.dataDir, at(name), { recursive: true });
+  };
+  const revertTo = (name: string): void => {
+    fs.rmSync(m1.dataDir, { recursive: true });
+    fs.cpSync(at(name), m1.dataDir, { recursive: true });
+  };
+  await saveAs('ancestor');
+  m1.flags = [];
+  await serves();
+  await put('only in the fork');
+  await saveAs('fork');
+  revertTo('ancestor');
+  m1.flags = withBackup(cluster.directory);
+  // Each start raises the term.
+  for (const value of ['first', 'second', 'third']) {
+    await serves();
+    await archived(await put(value));
+    await m1.process.stop();
+  }
+  const restoreOver = (name: string) => {
+    revertTo(name);
+    return runApp('cli', ['recover', 'restore', '--dry-run', '--', ...cluster.memberArguments(m1)]);
+  };
+  expect(await restoreOver('ancestor')).toMatchObject({ code: 0 });
+  expect(await restoreOver('fork')).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/loses: up to \d+ log entries/),
+    stderr: expect.stringContaining('refusing (lost-writes)'),
+  });
+});
+
 exhaustiveOnly(test)(
   'a member that was removed before a restore rejoins on its old volume',
   async () => {

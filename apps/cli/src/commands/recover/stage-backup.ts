@@ -122,7 +122,7 @@ export async function stageBackup(
   const warn = (text: string): void => err.print(`warning: ${text}`);
   return withArchive({ ...source.archive, signal, warn }, async (archive) => {
     const plan = await planRestoreTo(archive, source.target);
-    const { timeline } = await writeArchivedSnapshot(
+    const { timeline, epochs } = await writeArchivedSnapshot(
       archive,
       plan,
       file,
@@ -130,7 +130,7 @@ export async function stageBackup(
     );
     const { point, ...described } = await describeBackup(file, err);
     return {
-      point: { ...point, archiveId: archive.id },
+      point: { ...point, archiveId: archive.id, epochs },
       ...described,
       highestRevision: await highestRevision(archive),
       selection: selectionOf(source.target, timeline.number),

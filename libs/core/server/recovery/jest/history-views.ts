@@ -47,6 +47,12 @@ export function archiveCopyOf(backup: Disk): ArchiveCopy {
   return { ...archiveAt(backup.commitIndex, term), clusterId: backup.clusterId, archiveId };
 }
 
+/** The point that `recover restore` has staged. */
+export function replayedCopyOf(backup: Disk): ArchiveCopy {
+  const { epochs } = contentsOf({ ...backup, log: backup.log.slice(0, backup.commitIndex) });
+  return { ...archiveCopyOf(backup), epochs };
+}
+
 /** The survey of `conclavectl recover` on a stopped host. */
 export function surveyAt({ running, backup }: ClusterHistory, host: HostWithData): Survey {
   const copies = [...running, host].map(memberCopyOf);

@@ -21,6 +21,7 @@ import {
   contentsOf,
   memberCopyOf,
   peerReplyOf,
+  replayedCopyOf,
   summaryOf,
   surveyAt,
 } from '../jest/history-views.js';
@@ -76,7 +77,10 @@ function findWrongRelation({ withData, backup }: ClusterHistory): string | undef
   for (const [decider, view] of Object.entries(views)) {
     const seen = withData.map(view);
     if (decider === 'command' && backup !== null)
-      seen.push([archiveCopyOf(backup), applied(backup)]);
+      seen.push(
+        [archiveCopyOf(backup), applied(backup)],
+        [replayedCopyOf(backup), applied(backup)],
+      );
     for (const [[a, diskA], [b, diskB]] of seen.flatMap((x) => seen.map((y) => [x, y] as const))) {
       const [found, truth] = [relationOf(a, b), trueRelation(diskA, diskB)];
       if (found !== 'unknown' && found !== truth)
@@ -101,7 +105,7 @@ function findWrongRelation({ withData, backup }: ClusterHistory): string | undef
 }
 
 function assess(history: ClusterHistory, host: HostWithData, action: RecoveryAction): Assessment {
-  const point = history.backup && archiveCopyOf(history.backup);
+  const point = history.backup && replayedCopyOf(history.backup);
   return assessRecovery({
     action,
     survey: surveyAt(history, host),
@@ -209,19 +213,20 @@ function findBrokenStep(history: ClusterHistory): string | undefined {
       const comparable = discarded.filter(({ disk }) => hasEpochs(kept) && hasEpochs(disk));
       const isLossy = comparable.some(({ disk }) => losesWrites(history, kept, disk));
       if (isLossy && loses.length === 0 && !warning) return `${step} states no loss`;
-      // The command reads no epochs from a backup, so its terms may not reveal a fork of the same data.
-      const isHiddenFork = (disk: Disk): boolean =>
-        action === 'restore' &&
-        trueRelation(kept, disk) === 'fork' &&
-        lastEntry(kept).archiveId === lastEntry(disk).archiveId;
       const holder = comparable.find(
-        ({ name, disk }) =>
-          surveyed.includes(name) &&
-          commonLength(kept, disk) < disk.commitIndex &&
-          !isHiddenFork(disk),
+        ({ name, disk }) => surveyed.includes(name) && commonLength(kept, disk) < disk.commitIndex,
       );
       if (holder && !objections.some(({ risk }) => risk === 'lost-writes'))
         return `${step} discards commits of ${holder.name} without lost-writes`;
+      const isContained = [host, ...running].every(
+        ({ disk }) => commonLength(kept, disk) >= disk.commitIndex,
+      );
+      if (
+        action === 'restore' &&
+        isContained &&
+        objections.some(({ risk }) => risk === 'lost-writes')
+      )
+        return `${step} requires lost-writes, but the backup has all commits`;
     }
   }
   return undefined;

@@ -20,7 +20,7 @@ export interface DataCopy {
    * | Source | Seen by | Evidence of its timeline |
    * |---|---|---|
    * | `running`, `directory` | `recover` and `doctor` | All epochs, and the last term |
-   * | `archive` | `recover` and `doctor` | The last term, and the ID of the backup |
+   * | `archive` | `recover` and `doctor` | The last term, the backup's ID, and after a replay all epochs |
    * | `summary` | A gateway | The origin, and the latest epochs |
    * | `position` | A starting member | None |
    */

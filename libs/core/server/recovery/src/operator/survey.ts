@@ -42,6 +42,8 @@ export interface ArchiveCopy extends Pick<
   readonly revision: number;
   /** The members at this point. Absent until the backup has been read, and for an etcd snapshot. */
   readonly members?: readonly NamedMember[];
+  /** Absent unless a continuous backup has been replayed, because its listing has only terms. */
+  readonly epochs?: DataSummary['epochs'];
   /** In RFC 3339 format. */
   readonly time: string;
 }

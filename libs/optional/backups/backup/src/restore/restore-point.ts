@@ -6,7 +6,7 @@ import { openBackup, readBack, writeBackup } from '../backup-writing.js';
 import { type Engine, type Revision, assertDefined, concatBytes } from '@conclave/base';
 import { createBackups } from '@conclave/member';
 import type { RangeResult } from '@conclave/mvcc';
-import { forgetOldCluster } from '@conclave/statemachine';
+import { type Epoch, forgetOldCluster } from '@conclave/statemachine';
 import { type KeyValue, RangeRequest, RangeResponse } from '@conclave/wire';
 import {
   type FilledState,
@@ -73,7 +73,7 @@ export async function writeArchivedSnapshot(
   plan: ReplayPlan,
   file: string,
   bar: ProgressReporter,
-): Promise<RestoredPoint> {
+): Promise<RestoredPoint & { readonly epochs: readonly Epoch[] }> {
   const part = `${file}.part`;
   // A bad path fails here, before the replay.
   if (fs.statSync(file, { throwIfNoEntry: false })?.isFile() === false) {
@@ -84,7 +84,7 @@ export async function writeArchivedSnapshot(
     const point = await withFallback(archive, plan, (next) =>
       withScratchState(archive, next, bar, async (state) => {
         await writeSnapshot(state, part, () => archive.source.signal?.throwIfAborted());
-        return state.point;
+        return { ...state.point, epochs: state.offline.machine.timeline.epochs };
       }),
     );
     renameDurablySync(part, file);
