@@ -191,6 +191,36 @@ describe('continue with --unsafe-skip-entry', () => {
     expect(keysAt(2)).toBe(1);
   });
 
+  describe('after a crash between the forced entries and the record of the skip', () => {
+    beforeEach(() => {
+      const host = cluster.host(1);
+      const { request, record } = host;
+      startWithSlowFlush();
+      cluster.crash(1);
+      Object.assign(host, { request, record });
+    });
+
+    it('is carried out again', () => {
+      expect(started(1)).toBe('force');
+      untilServing();
+      expect(keysAt(1)).toBe(1);
+    });
+
+    it('can still be withdrawn', () => {
+      cluster.host(1).request = null;
+      expect(started(1)).toBe('continue');
+      untilServing();
+      expect(keysAt(1)).toBe(2);
+    });
+  });
+
+  it('is dropped if the log has grown without a forced start', () => {
+    const request = prepare(1, 'continue', { skipEntry });
+    const data = request.data && { ...request.data, last: { index: 1, term: 1 } };
+    cluster.host(1).request = encodeRecoveryRequest({ ...request, data });
+    expect(started(1)).toBe('continue');
+  });
+
   it('can be repeated after a crash before the member serves', () => {
     startWithSlowFlush();
     prepare(1, 'continue', { skipEntry });

@@ -343,11 +343,11 @@ export class Startup {
       yield* perform((done) => becomeSoleVoter(opened, options, probe, done));
       if (type === 'copy')
         yield* perform((done) => moveMember(opened, this.#flags.advertisePeerURLs, done));
-      if (this.#hasForceFlag) this.#recordForce('done');
-      // Written last. Otherwise, the entry would be skipped after a crash even if the request is withdrawn.
+      // An earlier record would outlive a withdrawn request. Until now, a crash repeats the forced start.
       const { skipEntry: skippedEntry } = this.#flags;
       if (skippedEntry !== '')
         writeJoinRecord(disk.joinRecord, { ...record, isCopy, skippedEntry });
+      if (this.#hasForceFlag) this.#recordForce('done');
     }
     if (!this.#hasForceFlag && observer.facts.forceRecord !== null) disk.forceRecord.write(null);
     if (observer.joinRecord?.unusable) markUnusable(disk.joinRecord, null);

@@ -65,7 +65,7 @@ function checkOtherMembers(running: readonly DataCopy[]): string | null {
 
 function findStaleness(
   { flags, data, remains, wallMs = 0 }: StartFacts,
-  { action, name, peerURLs, createdMs, data: seen }: RecoveryRequest,
+  { action, name, peerURLs, createdMs, skipEntry, data: seen }: RecoveryRequest,
 ): string | null {
   if (name !== flags.name || !sharesUrl(peerURLs, flags.advertisePeerURLs)) {
     return `it is for member ${name} at ${peerURLs.join()}`;
@@ -76,7 +76,13 @@ function findStaleness(
   if (seen === null || isReplaced) return 'the directory has other data now';
   if (seen.last !== null && remains !== undefined && !isUnknown(remains)) {
     const { index, term } = seen.last;
-    if (remains.lastIndex !== index || remains.lastTerm !== term) {
+    // A start was interrupted after it had removed the other members, and has yet to skip the entry.
+    const isUnfinished =
+      skipEntry !== '' &&
+      remains.members.length === 1 &&
+      remains.lastIndex > index &&
+      remains.lastTerm > term;
+    if (!isUnfinished && (remains.lastIndex !== index || remains.lastTerm !== term)) {
       return `the log ends at index ${remains.lastIndex} now, and no longer at ${index}`;
     }
   }
