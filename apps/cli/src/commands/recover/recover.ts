@@ -11,6 +11,7 @@ import {
   type Assessment,
   RISKS,
   type RecoveryAction,
+  type RecoveryContext,
   type RestorePoint,
   type Risk,
   assessRecovery,
@@ -338,10 +339,7 @@ class Recovery {
     return isShared || isClockBehind ? highest : 0;
   }
 
-  #assess(
-    source?: Parameters<typeof assessRecovery>[0]['source'],
-    hasContinued = false,
-  ): Assessment {
+  #assess(source?: RecoveryContext['source'], hasContinued = false): Assessment {
     const { name, advertisePeerURLs: peerURLs } = this.#config;
     const { survey, own } = this.#found;
     return assessRecovery({

@@ -6,6 +6,7 @@
  */
 import { assert, hexId, listOf } from '@conclave/base';
 import type { RecoveryAction, Risk } from '../formats/recovery-request.js';
+import { sharesUrl } from '../member/join-rule.js';
 import { copyAt } from '../model/data-copy.js';
 import {
   areForked,
@@ -250,10 +251,7 @@ function assessRestore(view: View): Assessment {
   // Without automatic joining, a restored majority starts before this member is prepared.
   const awaitsThisMember = ({ members }: MemberCopy): boolean =>
     members.some(
-      (one) =>
-        !one.isLearner &&
-        one.clientURLs.length === 0 &&
-        one.peerURLs.some((url) => peerURLs.includes(url)),
+      (one) => !one.isLearner && one.clientURLs.length === 0 && sharesUrl(one.peerURLs, peerURLs),
     );
   const replaced = situation.copies.filter(
     (copy) => copy.type !== 'running' || !awaitsThisMember(copy),

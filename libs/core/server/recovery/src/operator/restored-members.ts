@@ -6,6 +6,7 @@
  * with the same names cannot form two, because their quorums would share a member.
  */
 import { escapeText } from '@conclave/base';
+import { sharesUrl } from '../member/join-rule.js';
 import { votersOf } from '../model/quorum.js';
 import type { NamedMember } from './survey.js';
 
@@ -30,7 +31,7 @@ export function memberListConflict(
   const all = [configured, data, backup];
   if (all.every((list) => votersOf(list).length <= 1)) return null;
   // A backup from other addresses is being restored on new hosts.
-  const isRelated = urlsOf(backup).some((url) => urlsOf(configured).includes(url));
+  const isRelated = sharesUrl(urlsOf(backup), urlsOf(configured));
   // The data confirms the addresses to which members have moved since the backup.
   const hasMoved = namesOf(configured) === namesOf(backup) && covers(data, configured);
   const reference = isRelated && !hasMoved ? backup : data;
@@ -56,8 +57,7 @@ export function memberListRemedy(
   const [source] =
     Object.entries({ backup, data }).find(
       ([, list]) =>
-        urlsOf(list).some((url) => peerURLs.includes(url)) &&
-        memberListConflict(list, data, backup) === null,
+        sharesUrl(urlsOf(list), peerURLs) && memberListConflict(list, data, backup) === null,
     ) ?? [];
   const everywhere = 'on every member, including those that are already prepared';
   return source === undefined
