@@ -8,7 +8,6 @@ import {
   newJoinRecord,
   writeJoinRecord,
 } from '@conclave/recovery';
-import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import {
   ISOLATED_STARTUP,
   MemoryHome,
@@ -16,8 +15,8 @@ import {
   TaskQueue,
   VirtualClock,
   memoryStartupDisk,
+  openMemoryMember,
 } from '@conclave/testkit';
-import { openMember } from './open-member.js';
 import { Startup } from './startup.js';
 
 const FORCE = { force: true };
@@ -55,7 +54,6 @@ function start(
 ): number | string {
   const clock = new VirtualClock(0);
   const probe = { ...NO_PROBE, log: (_level: string, message: string) => void lines.push(message) };
-  const options = { logSegmentBytes: 65_536, store: {}, featureSupported: FEATURE_SUPPORTED };
   const ports = { probe, scheduler: tasks, fatal: () => undefined };
   const self = { name: 'm1', advertisePeerURLs: ['http://m1'], initialCluster: THREE };
   let result: number | string = 'waiting';
@@ -68,10 +66,7 @@ function start(
       later: (task, ms) => void clock.after(ms, task),
       disk: memoryStartupDisk(() => home, tasks, {
         joinRecord,
-        open: (bootstrap, done) =>
-          openMember(home, bootstrap, options, ports, (failure, opened) =>
-            done(opened ?? (failure as Error)),
-          ),
+        open: (bootstrap, done) => openMemoryMember(home, bootstrap, {}, ports, done),
       }),
       resolve: (done) => done({ members: THREE, isComplete: true }),
       queryPeer: (url, _ms, done) =>

@@ -24,14 +24,13 @@ import {
   START_FLAGS,
   TaskQueue,
   VirtualClock,
-  localPorts,
   memoryStartupDisk,
+  newMemoryMember,
+  openMemoryMember,
 } from '@conclave/testkit';
-import { V2Keys, v2Attachment } from '@conclave/v2-service';
 import { type MemberSettings, SETTINGS_DEFAULT, memberOptions } from '../member-options.js';
-import { Member, type MemberPorts } from '../member.js';
+import type { Member, MemberPorts } from '../member.js';
 import { newClusterLog } from '../startup/initial-log.js';
-import { openMember } from '../startup/open-member.js';
 import type { StartupPorts } from '../startup/ports.js';
 import { type StartedMember, Startup } from '../startup/startup.js';
 
@@ -238,22 +237,12 @@ export class JoinCluster {
     const { run, home } = host;
     const ports = this.#hostPorts(host);
     const members = this.#flags(host, given).initialCluster;
-    const options = {
-      logSegmentBytes: 64 * 1024,
-      store: {},
-      featureSupported: given.feature ?? FEATURE_SUPPORTED,
-    };
+    const featureSupported = given.feature ?? FEATURE_SUPPORTED;
     const disk = memoryStartupDisk(() => home, ports.scheduler, {
       joinRecord: host.store,
       request: { read: () => host.request, remove: () => void (host.request = null) },
       open: (bootstrap, done, skipEntry = '') =>
-        openMember(
-          home,
-          bootstrap,
-          { ...options, skipEntry },
-          { ...ports, v2: new V2Keys() },
-          (failure, opened) => done(opened ?? (failure as Error)),
-        ),
+        openMemoryMember(home, bootstrap, { featureSupported, skipEntry }, ports, done),
       // The backups of these tests are empty.
       restore: (identity, known, point, done) => {
         host.restoring = point;
@@ -298,22 +287,19 @@ export class JoinCluster {
     const all = [...this.#hosts.values()].flatMap(({ id, url }) =>
       id === undefined ? [] : { id, name: '', peerURLs: [url] },
     );
-    const ports = localPorts(opened.memberId, this.network, {
+    const { replaceDeadMs } = this;
+    const autoJoin = hasFlag
+      ? { token: 'a', transport: this.#transport(host), store: host.store, replaceDeadMs }
+      : undefined;
+    host.member = newMemoryMember(opened, memberOptions(settings, '3.7.1'), {
       ...this.#hostPorts(host),
       clock: this.clock,
       random: this.#random.fork(),
       peerFiles: host.home.peerFiles,
       known: known.length > 0 ? known : all,
-    });
-    const { replaceDeadMs } = this;
-    const autoJoin = hasFlag
-      ? { token: 'a', transport: this.#transport(host), store: host.store, replaceDeadMs }
-      : undefined;
-    host.member = new Member(opened, memberOptions(settings, '3.7.1'), {
-      ...ports,
+      network: (side) => this.network.join(opened.memberId, side),
       ...given.ports,
     });
-    host.member.attach(v2Attachment(host.member.replica));
     host.member.attach(IMPORT_SERVICE);
     attachInsight(host.member);
     host.autoJoin = autoJoin ? attachAutoJoin(host.member, autoJoin) : null;

@@ -15,14 +15,13 @@ import {
 import type { DurableLog } from '@conclave/log';
 import {
   JOINING_LOG,
-  Member,
+  type Member,
   type MemberOptions,
   type MemberPorts,
   type OpenedMember,
   SETTINGS_DEFAULT,
   newClusterLog,
   memberOptions,
-  openMember,
 } from '@conclave/member';
 import { FEATURE_SUPPORTED, Feature } from '@conclave/statemachine';
 import {
@@ -33,9 +32,9 @@ import {
   type MemoryLogDisk,
   TaskQueue,
   VirtualClock,
-  localPorts,
+  newMemoryMember,
+  openMemoryMember,
 } from '@conclave/testkit';
-import { V2Keys, v2Attachment } from '@conclave/v2-service';
 import type { SnapshotTransfer } from '../options.js';
 import type { Replica } from '../replica.js';
 
@@ -176,35 +175,29 @@ export class MiniCluster {
         : newClusterLog(peers.slice(0, this.#options.members));
     const identity = { clusterId: CLUSTER, memberId: id, incarnation: id };
     const bootstrap = home.identity === null ? { identity, initialLog } : null;
-    const featureSupported = this.#featureOf(id);
+    const options = { featureSupported: this.#featureOf(id) };
     let opened: OpenedMember | null = null;
-    openMember(
-      home,
-      bootstrap,
-      { logSegmentBytes: 64 * 1024, store: {}, featureSupported },
-      { probe, scheduler, fatal, v2: new V2Keys() },
-      (failure, parts) => {
-        if (failure !== null) throw failure;
-        opened = parts;
-      },
-    );
+    openMemoryMember(home, bootstrap, options, { probe, scheduler, fatal }, (result) => {
+      if (result instanceof Error) throw result;
+      opened = result;
+    });
     this.tasks.run();
     const clock = this.#clock;
     const random = this.random.fork();
     const { peerFiles } = home;
     const known = bootstrap === null ? [] : peers;
     const given = { clock, scheduler, probe, random, peerFiles, known, fatal };
-    member.process = new Member(
+    member.process = newMemoryMember(
       assertDefined<OpenedMember>(opened, 'it is open'),
       this.#memberOptions(id),
       {
-        ...localPorts(id, this.network, given),
+        ...given,
+        network: (side) => this.network.join(id, side),
         newMemberId: ([url = '']) => BigInt(url.split(':')[2] ?? 0) - PORT_BASE,
         ...(this.#options.auth && { auth: this.#options.auth(this.tasks) }),
       },
       { links: (_transport, snapshots) => void (member.snapshots = snapshots) },
     );
-    member.process.attach(v2Attachment(member.process.replica));
     this.#options.attach?.(member.process);
     member.process.resume(() => undefined);
     this.#startPolling(member, member.process);

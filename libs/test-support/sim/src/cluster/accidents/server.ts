@@ -4,7 +4,7 @@
  */
 import { type CallHandler, NO_PROBE, type Probe, type Random, PollLoop } from '@conclave/base';
 import {
-  Member,
+  type Member,
   type MemberPorts,
   NOT_READY,
   type OpenedMember,
@@ -12,7 +12,6 @@ import {
   type StartupDisk,
   type StartupPorts,
   bootstrapMember,
-  openMember,
   restoredLog,
 } from '@conclave/member';
 import {
@@ -25,9 +24,13 @@ import {
   type UnusableData,
   markUnusable,
 } from '@conclave/recovery';
-import { FEATURE_SUPPORTED } from '@conclave/statemachine';
-import { ISOLATED_STARTUP, START_FLAGS, memoryStartupDisk } from '@conclave/testkit';
-import { V2Keys } from '@conclave/v2-service';
+import {
+  ISOLATED_STARTUP,
+  START_FLAGS,
+  memoryStartupDisk,
+  newMemoryMember,
+  openMemoryMember,
+} from '@conclave/testkit';
 import { joinTransport } from '../auto-join/join-transport.js';
 import { type PeerContext, SimPeerNetwork } from '../network/peer-network.js';
 import { Host, type HostPorts } from '../processes/host.js';
@@ -351,18 +354,17 @@ export class Server {
       events.creating(this, { identity: bootstrap.identity, isInitial, restorePoint: null }, null);
     }
     const store = { cacheBytesMax: settings.cacheBytesMax };
-    openMember(
+    openMemoryMember(
       this.#disk.home,
       bootstrap,
-      { logSegmentBytes: settings.segmentBytes, store, featureSupported: FEATURE_SUPPORTED },
+      { logSegmentBytes: settings.segmentBytes, store },
       {
         probe: this.#probe,
         scheduler: host.scheduler,
         fatal: (message) => this.#exit(message),
-        v2: new V2Keys(),
         newMachine: (...parts) => new TaggedMachine(tree, host.name, ...parts),
       },
-      (failure, opened) => done(opened ?? (failure as Error)),
+      done,
     );
   }
 
@@ -377,7 +379,7 @@ export class Server {
       transport: this.#joinTransport(),
       store: this.#store,
     };
-    const member = new Member(opened, options, {
+    const member = newMemoryMember(opened, options, {
       clock: host.clock,
       scheduler: host.scheduler,
       probe: this.#probe,
@@ -392,7 +394,6 @@ export class Server {
       sha256: checksum,
       newBackupId: () => this.#random.uint64().toString(16).padStart(16, '0'),
       newMemberId: () => this.#random.uint64() | 1n,
-      requestHashes: (_revision, done) => done([]),
       fatal: (message, cause) => this.#exit(message, cause === 'damaged' ? undefined : cause),
       removed: () => this.#exit('it was removed', 'removed'),
     });

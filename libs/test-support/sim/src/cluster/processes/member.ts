@@ -6,14 +6,13 @@ import type { ArchiveUploader } from '@conclave/archive';
 import { type CallHandler, NO_PROBE, type Probe, Random, crc32c, PollLoop } from '@conclave/base';
 import {
   JOINING_LOG,
-  Member,
+  type Member,
   type MemberPorts,
   NOT_READY,
   type OpenedMember,
   Startup,
   type StartupDisk,
   newClusterLog,
-  openMember,
   resolveInitialMembers,
 } from '@conclave/member';
 import type { DurableLog } from '@conclave/log';
@@ -24,8 +23,9 @@ import {
   ISOLATED_STARTUP,
   START_FLAGS,
   memoryStartupDisk,
+  newMemoryMember,
+  openMemoryMember,
 } from '@conclave/testkit';
-import { V2Keys } from '@conclave/v2-service';
 import type { MemberArchive } from '../archive/object-store.js';
 import type { JoinContext } from '../auto-join/join-context.js';
 import { JoinStartup } from '../auto-join/join-startup.js';
@@ -364,7 +364,7 @@ export class SimMember {
     // Simulated responses are small, so only scenarios with a small cache stream them.
     const sizes = { writeSliceKeys, streamedBytesMin: cacheBytesMax / 16, smallIndexKeys: 3 };
     const store = { compactionBatchRows, cacheBytesMax, ...sizes };
-    openMember(
+    openMemoryMember(
       this.disk.home,
       bootstrap,
       { logSegmentBytes, store, featureSupported: this.#context.featureSupported(this) },
@@ -372,10 +372,9 @@ export class SimMember {
         probe: NO_PROBE,
         scheduler: this.host.scheduler,
         fatal: (message) => this.#context.fatal(this, message),
-        v2: new V2Keys(),
         newMachine: (options, ports) => new ObservedMachine(this, observer, options, ports),
       },
-      (failure, opened) => done(opened ?? (failure as Error)),
+      done,
     );
   }
 
@@ -389,7 +388,7 @@ export class SimMember {
       host.name,
       this.flags.advertisePeerURLs,
     );
-    this.#running = new Member(opened, options, this.#createPorts(known));
+    this.#running = newMemoryMember(opened, options, this.#createPorts(known));
     const running = this.#running;
     const store = this.#context.archive?.store.connect(host);
     this.#features = attachFeatures(running, this.#context.shape, store, this.joining?.ports);
@@ -404,7 +403,7 @@ export class SimMember {
     });
   }
 
-  #createPorts(known: readonly KnownPeer[]): MemberPorts {
+  #createPorts(known: readonly KnownPeer[]): Omit<MemberPorts, 'requestHashes'> {
     const { host } = this;
     const told = this.flags.initialCluster;
     const others = told.filter(({ name }) => name !== host.name);
@@ -426,7 +425,6 @@ export class SimMember {
       sha256: checksum,
       newBackupId: () => this.#random.uint64().toString(16),
       newMemberId: (urls) => idOf(urls),
-      requestHashes: (_revision, done) => done([]),
       fatal: (message, cause) => {
         if (this.joining === null || cause === undefined || cause === 'damaged')
           this.#context.fatal(this, message);

@@ -4,7 +4,6 @@ import { type ArchiveStore, type ArchiveUploader, attachUploader } from '@concla
 import { assertDefined } from '@conclave/base';
 import { attachInsight } from '@conclave/insight';
 import type { Member } from '@conclave/member';
-import { v2Attachment } from '@conclave/v2-service';
 import type { DrawnMemberSettings } from './member-settings.js';
 
 export interface AttachedFeatures {
@@ -18,7 +17,6 @@ export function attachFeatures(
   store: ArchiveStore | undefined,
   joining: AutoJoinHostPorts | undefined,
 ): AttachedFeatures {
-  member.attach(v2Attachment(member.replica));
   attachInsight(member);
   return {
     uploader: store
