@@ -8,11 +8,9 @@ import {
   AS_ROOT,
   fromByteString,
   peerAt,
-  type ServerCall,
-  type ServerCallEvents,
   toByteString,
 } from '@conclave/base';
-import { callOnce } from '@conclave/sockets';
+import { LocalCall, callOnce } from '@conclave/sockets';
 import {
   EventType,
   type KeyValue,
@@ -56,16 +54,19 @@ export interface KeyRange {
 }
 
 /** A watch on the keys in [lo, hi). */
-export class StoreWatch implements ServerCall {
-  readonly headers: ServerCall['headers'];
+export class StoreWatch {
   readonly #sink: WatchSink;
   readonly #handler: CallHandler;
   readonly #create: Uint8Array;
-  #events: ServerCallEvents | null = null;
+  readonly #call: LocalCall;
   #ended = false;
 
   constructor(handler: CallHandler, range: KeyRange, startRevision: number, sink: WatchSink) {
-    this.headers = { method: WATCH, metadata: AS_ROOT, timeoutMs: null, peer: PEER };
+    const headers = { method: WATCH, metadata: AS_ROOT, timeoutMs: null, peer: PEER };
+    this.#call = new LocalCall(headers, {
+      send: (message) => this.#onResponse(message),
+      end: (_code, message) => this.#fail(`the watch ended: ${message}`),
+    });
     this.#sink = sink;
     this.#handler = handler;
     const createRequest: WatchCreateRequest = {
@@ -83,33 +84,30 @@ export class StoreWatch implements ServerCall {
 
   /** The sink may be called before this returns. */
   start(): void {
-    this.#events = this.#handler.open(this);
-    if (!this.#ended) this.#events.message(this.#create);
+    this.#call.start(this.#handler, this.#create);
   }
 
   /** Requests a progress notification, which arrives only if the watch has caught up. */
   requestProgress(): void {
     if (this.#ended) return;
     const progressRequest = {};
-    this.#events?.message(
+    this.#call.events?.message(
       WatchRequest.encode({ requestUnion: { $case: 'progressRequest', progressRequest } }),
     );
   }
 
   resume(): void {
-    if (!this.#ended) this.#events?.drained();
+    if (!this.#ended) this.#call.events?.drained();
   }
 
   /** Cancels the watch without notifying the sink. */
   close(): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#events?.cancelled();
+    this.#call.cancel();
   }
 
-  // ServerCall methods, called by the store
-
-  send(message: Uint8Array): boolean {
+  #onResponse(message: Uint8Array): boolean {
     if (this.#ended) return true;
     const response = WatchResponse.decode(message);
     if (response.canceled) {
@@ -127,19 +125,11 @@ export class StoreWatch implements ServerCall {
     return this.#sink.changes(changesOf(response), response.fragment);
   }
 
-  end(_code: number, message: string): void {
-    this.#fail(`the watch ended: ${message}`);
-  }
-
   #fail(text: string): void {
     if (this.#ended) return;
     this.#ended = true;
     this.#sink.end('watch', text);
   }
-
-  pauseInput(): void {}
-
-  resumeInput(): void {}
 }
 
 function changesOf(response: WatchResponse): FeedChange[] {

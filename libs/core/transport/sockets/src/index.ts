@@ -1,6 +1,7 @@
 export { chargeSocket } from './charge-socket.js';
 export { AddressRule, PEER_NAME } from './tls/address-rule.js';
 export { type LocalCaller, callOnce } from './call-once.js';
+export { LocalCall } from './local-call.js';
 export { cipherSuitesError, cipherWarnings } from './tls/cipher-suites.js';
 export type { OpenFiles } from './descriptor-budget.js';
 export {

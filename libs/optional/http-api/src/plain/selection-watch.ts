@@ -2,15 +2,8 @@
  * The watch of one subscriber. It is an ordinary Watch call, so a gateway shares it with equal watches,
  * resumes it on another member, and keeps a slow subscriber from delaying the others.
  */
-import {
-  type ChunkedMessage,
-  type RequestHeaders,
-  type ServerCall,
-  type ServerCallEvents,
-  Status,
-  type StatusCode,
-  unreachable,
-} from '@conclave/base';
+import { type ChunkedMessage, Status, unreachable } from '@conclave/base';
+import { LocalCall } from '@conclave/sockets';
 import { KvService, WatchCreateRequest, WatchRequest, WatchService } from '@conclave/wire';
 import { type ApiError, callError } from './api-error.js';
 import type { ApiRequest } from './api-request.js';
@@ -59,14 +52,13 @@ export function waitForChange(
   });
 }
 
-class SelectionWatch implements ServerCall, ExchangeListener {
-  readonly headers: RequestHeaders;
+class SelectionWatch implements ExchangeListener {
   readonly #request: ApiRequest;
   readonly #selection: KeySelection;
   /** If false, the first change ends the watch. */
   readonly #isStream: boolean;
+  readonly #call: LocalCall;
   #cursor: Cursor;
-  #call: ServerCallEvents | null = null;
   /** Null unless the watch is running. */
   #settle: ((error: ApiError | null) => void) | null = null;
 
@@ -77,7 +69,14 @@ class SelectionWatch implements ServerCall, ExchangeListener {
     this.#cursor = { position, partialRevision: 0, partialEvents: 0 };
     // Otherwise a server that is cut off from the leader would keep sending heartbeats.
     const identity = request.caller.identityWith('hasleader', 'true');
-    this.headers = { method: WatchService.watch.path, timeoutMs: null, ...identity };
+    const headers = { method: WatchService.watch.path, timeoutMs: null, ...identity };
+    const send = (message: Uint8Array | ChunkedMessage): boolean => this.#onResponse(message);
+    this.#call = new LocalCall(headers, {
+      send,
+      sendChunked: send,
+      end: (code, text) =>
+        this.#finish(callError(code === Status.OK ? Status.UNAVAILABLE : code, text)),
+    });
   }
 
   run(): Promise<void> {
@@ -85,9 +84,6 @@ class SelectionWatch implements ServerCall, ExchangeListener {
     return new Promise((resolve, reject) => {
       if (exchange.isStopped) return resolve();
       this.#settle = (error) => (error === null ? resolve() : reject(error));
-      const call = caller.handlerOf(WatchService.watch).open(this);
-      if (this.#settle === null) return;
-      this.#call = call;
       const createRequest = WatchCreateRequest.create({
         key: this.#selection.key,
         rangeEnd: this.#selection.rangeEnd,
@@ -95,7 +91,8 @@ class SelectionWatch implements ServerCall, ExchangeListener {
         progressNotify: true,
         fragment: true,
       });
-      call.message(
+      this.#call.start(
+        caller.handlerOf(WatchService.watch),
         WatchRequest.encode({ requestUnion: { $case: 'createRequest', createRequest } }),
       );
     });
@@ -105,8 +102,8 @@ class SelectionWatch implements ServerCall, ExchangeListener {
     if (this.#settle === null) return;
     this.#settle(error);
     this.#settle = null;
-    // The handler may be in the middle of a delivery. If it ends the call first, `end` clears it.
-    queueMicrotask(() => this.#call?.cancelled());
+    // The handler may be in the middle of a delivery.
+    queueMicrotask(() => this.#call.cancel());
   }
 
   // Called by the exchange
@@ -116,7 +113,7 @@ class SelectionWatch implements ServerCall, ExchangeListener {
   }
 
   drained(): void {
-    this.#call?.drained();
+    this.#call.events?.drained();
   }
 
   idle(): void {
@@ -127,7 +124,7 @@ class SelectionWatch implements ServerCall, ExchangeListener {
 
   // Called by the handler
 
-  send(message: Uint8Array | ChunkedMessage): boolean {
+  #onResponse(message: Uint8Array | ChunkedMessage): boolean {
     if (this.#settle === null) return true;
     const { exchange, encoder } = this.#request;
     const update = encoder.encode(this.#selection, this.#cursor, message);
@@ -148,18 +145,4 @@ class SelectionWatch implements ServerCall, ExchangeListener {
         return unreachable(update);
     }
   }
-
-  sendChunked(message: ChunkedMessage): boolean {
-    return this.send(message);
-  }
-
-  end(code: StatusCode, message: string): void {
-    this.#call = null;
-    this.#finish(callError(code === Status.OK ? Status.UNAVAILABLE : code, message));
-  }
-
-  /** The only request has been sent. */
-  pauseInput(): void {}
-
-  resumeInput(): void {}
 }

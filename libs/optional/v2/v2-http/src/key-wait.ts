@@ -7,15 +7,8 @@
  * event is missed.
  */
 import type { ServerResponse } from 'node:http';
-import {
-  type CallHandler,
-  type RequestHeaders,
-  type ServerCall,
-  type ServerCallEvents,
-  Status,
-  type StatusCode,
-} from '@conclave/base';
-import type { LocalCaller } from '@conclave/sockets';
+import { type CallHandler, Status, type StatusCode } from '@conclave/base';
+import { LocalCall, type LocalCaller } from '@conclave/sockets';
 import { EtcdError, V2Request, V2Response, V2Service } from '@conclave/wire';
 
 import { HttpOutput } from '@conclave/http-api';
@@ -33,8 +26,9 @@ export class KeyWait {
   readonly #limits: V2Limits;
   readonly #reject: (error: KeyError) => void;
   readonly #output: HttpOutput;
-  /** Events from earlier attempts are ignored. */
-  #attempt: WaitAttempt | null = null;
+  /** The latest attempt to wait on a member. */
+  #attempt: LocalCall | null = null;
+  #isDrainWanted = false;
   #retry: NodeJS.Timeout | null = null;
   /** The last index that was sent to the client. */
   #index = 0;
@@ -62,9 +56,14 @@ export class KeyWait {
   start(): void {
     const resumed = this.#index > 0;
     const since = resumed ? this.#index + 1 : this.#request.since;
-    const next = new WaitAttempt(this, this.#caller);
-    this.#attempt = next;
-    next.start(this.#handler, V2Request.encode({ ...this.#request, since, resumed }));
+    const headers = { method: V2Service.wait.path, timeoutMs: null, ...this.#caller };
+    this.#isDrainWanted = false;
+    this.#attempt = new LocalCall(headers, {
+      send: (message) => this.#onResponse(V2Response.decode(message)),
+      end: (code, message) => this.#onEnd(code, message),
+    });
+    this.#attempt.start(this.#handler, V2Request.encode({ ...this.#request, since, resumed }));
+    this.#attempt.events?.halfClosed();
   }
 
   /** Called when the client disconnects or the response is complete. */
@@ -88,14 +87,11 @@ export class KeyWait {
   #finish(): void {
     this.#isEnded = true;
     if (this.#retry !== null) clearTimeout(this.#retry);
-    const last = this.#attempt;
-    this.#attempt = null;
-    last?.cancel();
+    this.#attempt?.cancel();
   }
 
   /** Returns false to apply backpressure. */
-  onResponse(from: WaitAttempt, result: V2Response): boolean {
-    if (from !== this.#attempt) return true;
+  #onResponse(result: V2Response): boolean {
     this.#failingSinceMs = 0;
     if (result.error !== null) {
       this.#endWith(result.error);
@@ -106,7 +102,8 @@ export class KeyWait {
       this.#index = result.etcdIndex;
       this.#output.pushMessage(Buffer.concat([result.event, LINE_END]));
     }
-    return this.#output.bytes < this.#limits.waitCreditBytes;
+    this.#isDrainWanted = this.#output.bytes >= this.#limits.waitCreditBytes;
+    return !this.#isDrainWanted;
   }
 
   #registered(result: V2Response): void {
@@ -118,9 +115,7 @@ export class KeyWait {
     this.#response.flushHeaders();
   }
 
-  ended(from: WaitAttempt, code: StatusCode, message: string): void {
-    if (from !== this.#attempt) return;
-    this.#attempt = null;
+  #onEnd(code: StatusCode, message: string): void {
     const now = performance.now();
     if (this.#failingSinceMs === 0) this.#failingSinceMs = now;
     const mayRetry = now - this.#failingSinceMs < this.#limits.waitRetryMs;
@@ -130,63 +125,8 @@ export class KeyWait {
   }
 
   #onFlushed(): void {
-    if (this.#output.bytes <= this.#limits.waitCreditBytes / 2) this.#attempt?.drained();
-  }
-}
-
-/** One attempt to wait on one member. */
-class WaitAttempt implements ServerCall {
-  readonly headers: RequestHeaders;
-  readonly #wait: KeyWait;
-  #events: ServerCallEvents | null = null;
-  #isDrainWanted = false;
-  #isEnded = false;
-
-  constructor(wait: KeyWait, caller: LocalCaller) {
-    this.#wait = wait;
-    this.headers = { method: V2Service.wait.path, timeoutMs: null, ...caller };
-  }
-
-  start(handler: CallHandler, request: Uint8Array): void {
-    const events = handler.open(this);
-    if (this.#isEnded) return;
-    this.#events = events;
-    events.message(request);
-    // The call may have ended inside `message`.
-    this.#events?.halfClosed();
-  }
-
-  send(message: Uint8Array): boolean {
-    if (this.#isEnded) return true;
-    const hasCredit = this.#wait.onResponse(this, V2Response.decode(message));
-    this.#isDrainWanted = !hasCredit;
-    return hasCredit;
-  }
-
-  end(code: StatusCode, message: string): void {
-    if (this.#isEnded) return;
-    this.#close();
-    this.#wait.ended(this, code, message);
-  }
-
-  drained(): void {
-    if (!this.#isDrainWanted) return;
+    if (!this.#isDrainWanted || this.#output.bytes > this.#limits.waitCreditBytes / 2) return;
     this.#isDrainWanted = false;
-    this.#events?.drained();
+    this.#attempt?.events?.drained();
   }
-
-  cancel(): void {
-    const events = this.#events;
-    this.#close();
-    events?.cancelled();
-  }
-
-  #close(): void {
-    this.#isEnded = true;
-    this.#events = null;
-  }
-
-  pauseInput(): void {}
-
-  resumeInput(): void {}
 }
