@@ -125,7 +125,8 @@ describe.each([
     const other = stage.watch('host:2', 'other');
     stage.put('job0');
     stage.put('other0');
-    expect([leaker.outcomes, leaker.call.ended]).toEqual([['created', 'refused', 'event'], null]);
+    expect(leaker.outcomes).toEqual(['created', 'refused', 'event']);
+    expect(leaker.call.ended).toBeNull();
     expect(leaker.responses).toHaveLength(MANY + 1);
     expect(other.outcomes).toEqual(['created', 'event']);
   });

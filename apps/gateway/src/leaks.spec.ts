@@ -164,10 +164,13 @@ test('leaked watches are refused until they are closed, and another client can s
   const other = site.watch('service:1');
   expect(site.put()).toBe('');
   site.links.advance(200);
-  expect([eventCount(leaked), eventCount(other), leaked.ended]).toEqual([1, 1, null]);
+  expect(eventCount(leaked)).toBe(1);
+  expect(eventCount(other)).toBe(1);
+  expect(leaked.ended).toBeNull();
 
   leaked.events?.cancelled();
   site.links.advance(200);
   const again = site.watch('leaking:1', 100);
-  expect([again.messages.length, refusals(again)]).toEqual([100, []]);
+  expect(again.messages).toHaveLength(100);
+  expect(refusals(again)).toEqual([]);
 });

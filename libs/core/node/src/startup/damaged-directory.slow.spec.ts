@@ -195,10 +195,8 @@ sampledEach<[string, string | null]>(
       for (const harm of HARMS) {
         damageFile(file, harm);
         const { damage } = await readDirectory(dataDir, { walDir });
-        expect([harm, damage === null ? (await verify()).type : 'damaged']).toEqual([
-          harm,
-          'damaged',
-        ]);
+        const type = damage === null ? (await verify()).type : 'damaged';
+        expect({ harm, type }).toEqual({ harm, type: 'damaged' });
         fs.writeFileSync(file, bytes);
       }
     }

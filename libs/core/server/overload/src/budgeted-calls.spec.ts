@@ -125,6 +125,7 @@ it('passes the other unary methods through unchanged', () => {
     const bench = new Bench(row);
     expect(bench.handler.unary?.(bench.headers('host:1'))).toBe(bench.unary);
     bench.open('host:1');
-    expect([bench.finish.size, bench.budget.usage.ratio]).toEqual([1, 0]);
+    expect(bench.finish.size).toBe(1);
+    expect(bench.budget.usage.ratio).toBe(0);
   }
 });

@@ -112,7 +112,8 @@ describe('ClientBudget', () => {
     bench.open('small:1').add(0.05 * HEAP_BYTES);
     bench.stateShare = 0.2;
     bench.budget.poll(0);
-    expect([bench.evicted, bench.budget.admits('large:1', WATCH)]).toEqual([[], false]);
+    expect(bench.budget.admits('large:1', WATCH)).toBe(false);
+    expect(bench.evicted).toEqual([]);
     bench.stateShare = 0.5;
     bench.budget.poll(1_000);
     expect(bench.evicted).toEqual(['d', 'c']);

@@ -249,7 +249,8 @@ describe.each(['write', 'list'] as const)('an overload of %ss', (type) => {
     offer(fleet, CAPACITY / 2);
     server.run(10_000);
     server.run(6_000);
-    expect([failed(...fleet), server.reportsOverload]).toEqual([0, false]);
+    expect(failed(...fleet)).toBe(0);
+    expect(server.reportsOverload).toBe(false);
     expect(Math.max(...fleet.map((one) => one.worstMs))).toBeLessThan(100);
   });
 

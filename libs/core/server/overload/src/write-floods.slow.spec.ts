@@ -164,7 +164,8 @@ describe('write floods', () => {
       for (let i = 0; i < 20; i++) member.add({ address: `host${i}:1`, concurrency: 80 });
       member.add({ address: 'b:1', perSecond: 20, priority: 'low' });
       member.run(10_000);
-      expect([steady.rejections.length, completed(steady) > 7_000]).toEqual([0, true]);
+      expect(steady.rejections).toHaveLength(0);
+      expect(completed(steady)).toBeGreaterThan(7_000);
     });
 
     it('stay heavy beside a much larger one', () => {

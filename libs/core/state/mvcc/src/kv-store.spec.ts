@@ -238,7 +238,8 @@ it('unchangedUntil skips only revisions that the index shows to have no event', 
   expect(until(5, 2)).toBe(5);
   at.store.compact(8);
   at.compactFully();
-  expect([until(5), until(8)]).toEqual([5, 9]);
+  expect(until(5)).toBe(5);
+  expect(until(8)).toBe(9);
   at.store.reset();
   expect(until(8)).toBe(8);
 });

@@ -189,7 +189,8 @@ test('a large revision does not delay a watcher that starts after it', () => {
   client.create('w/', { rangeEnd: 'w0', startRevision: startRevision - 1 });
   client.create('a', { startRevision });
   for (let i = 0; i < 8; i++) startRead();
-  expect([received(0), received(1)]).toEqual([[], [startRevision]]);
+  expect(received(0)).toEqual([]);
+  expect(received(1)).toEqual([startRevision]);
 });
 
 test('watchers share their reads across revisions that take several reads', () => {

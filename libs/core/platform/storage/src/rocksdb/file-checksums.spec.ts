@@ -58,7 +58,8 @@ test.each([[[]], [[10, 300, 800]]])(
         fs.writeFileSync(file, bytes.with(at, bytes.readUInt8(at) ^ 1));
         // RocksDB rejects these when it opens the table.
         const namesFormat = at >= footer && (at < footer + 5 || at >= bytes.length - 12);
-        expect([at, await verify(file)]).toEqual([at, namesFormat ? 'unsupported' : 'damaged']);
+        const type = await verify(file);
+        expect({ at, type }).toEqual({ at, type: namesFormat ? 'unsupported' : 'damaged' });
       }
     }
   },

@@ -209,7 +209,7 @@ describe('after a range deletion of all rows', () => {
       for (let tenths = 0; tenths <= 10; tenths++) {
         flip(name, tenths / 10);
         const { type } = await verifyState(directory, allRows());
-        expect([name, tenths, type]).toEqual([name, tenths, 'damaged']);
+        expect({ name, tenths, type }).toEqual({ name, tenths, type: 'damaged' });
         flip(name, tenths / 10);
       }
     }

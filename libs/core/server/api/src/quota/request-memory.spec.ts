@@ -69,13 +69,12 @@ test('the stored data and the caches that fill with it leave less for a request'
     return requestMemory.checkSize(3 * MIB) === null;
   };
   const caches = { totalBytes: 20 * MIB, cacheBytes: 10 * MIB };
-  expect([fits(Infinity, {}), fits(MIB, caches)]).toEqual([true, true]);
+  expect(fits(Infinity, {})).toBe(true);
+  expect(fits(MIB, caches)).toBe(true);
   filled(bench, 0);
-  expect([fits(Infinity, {}), fits(Infinity, caches), fits(MIB, caches)]).toEqual([
-    false,
-    true,
-    false,
-  ]);
+  expect(fits(Infinity, {})).toBe(false);
+  expect(fits(Infinity, caches)).toBe(true);
+  expect(fits(MIB, caches)).toBe(false);
 });
 
 test.each<[string, (n: number) => Partial<TxnRequest>]>([
@@ -89,7 +88,8 @@ test.each<[string, (n: number) => Partial<TxnRequest>]>([
   expect(smallHeap.status(TXN, txn(9_000))).toEqual(
     refusal(TOO_MANY_OPERATIONS, '--max-old-space-size'),
   );
-  expect([small.status(TXN, txn(5_000)), smallHeap.status(TXN, txn(5_000))]).toEqual([OK, OK]);
+  expect(small.status(TXN, txn(5_000))).toBe(OK);
+  expect(smallHeap.status(TXN, txn(5_000))).toBe(OK);
 });
 
 test('only one branch counts as running', () => {

@@ -84,7 +84,8 @@ test.each(Object.entries(LEAKS))(
   (kind, leak) => {
     const bench = new MemoryBench();
     const [count, status] = bench.fill((i) => leak.add(bench, i));
-    expect([count > 50, status]).toEqual([true, expect.stringMatching(refusal(kind))]);
+    expect(count).toBeGreaterThan(50);
+    expect(status).toMatch(refusal(kind));
     expect(bench.alarms()).toBe(1);
     expect(bench.status(PUT, { key: KEY })).toMatch(refusal(kind));
     bench.ok('/etcdserverpb.KV/Range', { key: KEY });
@@ -94,7 +95,8 @@ test.each(Object.entries(LEAKS))(
     bench.compact();
     expect(bench.status(PUT, { key: KEY })).toBe(`8 ${EtcdError.NO_SPACE}`);
     bench.disarm();
-    expect([bench.alarms(), leak.add(bench, count)]).toEqual([0, OK]);
+    expect(bench.alarms()).toBe(0);
+    expect(leak.add(bench, count)).toBe(OK);
   },
 );
 
@@ -107,10 +109,13 @@ test('a member that is full of deleted keys accepts the put that lets a compacti
   bench.ok(DELETE, { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
   bench.compact();
   bench.disarm();
-  expect([bench.alarms(), put(0)]).toEqual([0, OK]);
+  expect(bench.alarms()).toBe(0);
+  expect(put(0)).toBe(OK);
   expect(put(1)).toMatch(refusal('versions'));
   bench.compact();
-  expect([bench.alarms(), put(1), put(2)]).toEqual([0, OK, OK]);
+  expect(bench.alarms()).toBe(0);
+  expect(put(1)).toBe(OK);
+  expect(put(2)).toBe(OK);
 });
 
 test('a pending compaction prevents the alarm', () => {
@@ -122,7 +127,8 @@ test('a pending compaction prevents the alarm', () => {
   while (store.compactionStep()) bench.replica.tasks.run();
   store.takeOps();
   store.opsDone();
-  expect([bench.alarms(), bench.status(PUT, { key: KEY })]).toEqual([0, OK]);
+  expect(bench.alarms()).toBe(0);
+  expect(bench.status(PUT, { key: KEY })).toBe(OK);
   bench.fill(() => bench.status(PUT, { key: KEY }));
   expect(bench.alarms()).toBe(1);
 });
@@ -132,7 +138,8 @@ test('a member that cannot confirm that its state is current raises no alarm', (
   bench.fill(() => bench.status(PUT, { key: KEY }));
   const propose = jest.spyOn(bench.replica, 'propose');
   bench.replica.failure = 'timeout';
-  expect([bench.alarms(), propose.mock.calls.length]).toEqual([0, 0]);
+  expect(bench.alarms()).toBe(0);
+  expect(propose).not.toHaveBeenCalled();
   bench.replica.failure = null;
   expect(bench.alarms()).toBe(1);
 });
@@ -143,7 +150,8 @@ test("a full quota has etcd's exact message, even if the memory is almost full",
   bench.size.inUse = 2 ** 31;
   expect(bench.status(PUT, { key: KEY })).toBe(`8 ${EtcdError.NO_SPACE}`);
   bench.size.inUse = 0.76 * 2 ** 31;
-  expect([bench.alarms(), bench.status(PUT, { key: KEY })]).toEqual([1, `8 ${EtcdError.NO_SPACE}`]);
+  expect(bench.alarms()).toBe(1);
+  expect(bench.status(PUT, { key: KEY })).toBe(`8 ${EtcdError.NO_SPACE}`);
 });
 
 test('a full member accepts a new password, but no oversized hash', () => {
@@ -152,10 +160,8 @@ test('a full member accepts a new password, but no oversized hash', () => {
   bench.fill(() => bench.status(PUT, { key: KEY }));
   const change = (fields: object): string =>
     bench.status('/etcdserverpb.Auth/UserChangePassword', { name: 'ann', ...fields });
-  expect([change({ password: 'new' }), change({ hashedPassword: 'A'.repeat(80) })]).toEqual([
-    OK,
-    OK,
-  ]);
+  expect(change({ password: 'new' })).toBe(OK);
+  expect(change({ hashedPassword: 'A'.repeat(80) })).toBe(OK);
   expect(change({ hashedPassword: 'A'.repeat(84) })).toMatch(refusal('versions'));
 });
 

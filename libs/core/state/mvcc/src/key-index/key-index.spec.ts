@@ -228,7 +228,8 @@ describe('KeyIndex', () => {
     const tombstone = { main, create: 0, version: 0, lease: 0n, tombstone: true, crc: 1, size: 2 };
     pair.index.deleteRange('', null, 2_000, () => ({ ...tombstone, sub: sub++ }));
     pair.compact(main);
-    expect([pair.index.versions, pair.index.live]).toEqual([2_000, 0]);
+    expect(pair.index.versions).toBe(2_000);
+    expect(pair.index.live).toBe(0);
     expect(residentBytes(pair.index.footprint)).toBeLessThan(1.1 * before);
     pair.compact(main + 1);
     expect(pair.index.size).toBe(0);

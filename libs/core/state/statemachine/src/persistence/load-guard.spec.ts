@@ -57,7 +57,8 @@ describe.each(['none', 'each', 'one'] as const)('with leases: %s', (leases) => {
   test('a state that fits is loaded whole, also after a failed load', () => {
     const limit = limitAt(bytes);
     member.load(limit);
-    expect([member.hash(), limit.collections]).toEqual([hash, 0]);
+    expect(member.hash()).toEqual(hash);
+    expect(limit.collections).toBe(0);
     expect(limit.peakBytes).toBeGreaterThan(bytes / 2);
   });
 });
