@@ -102,7 +102,6 @@ export class StoreWatch {
 
   /** Cancels the watch without notifying the sink. */
   close(): void {
-    if (this.#ended) return;
     this.#ended = true;
     this.#call.cancel();
   }
