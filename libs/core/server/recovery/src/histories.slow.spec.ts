@@ -377,13 +377,18 @@ const findRetainedStranger: Property = (history, random) => {
   if (random.chance(0.5)) settle(history, gateway);
   for (const one of others) history.step(['crash'], one);
   settle(history, gateway);
-  if (random.chance(0.5)) history.step(['finalize']);
+  const servesStranger = (): boolean => gateway.served.some((one) => one === host);
+  const isFinalized = random.chance(0.5);
+  if (isFinalized) history.step(['finalize']);
   settle(history, gateway);
   for (const one of others) history.step(['start'], one);
   settle(history, gateway);
+  if (gateway.served.length > 1 && servesStranger()) return 'the gateway serves both';
+  // With an epoch, it could be a rebuilt cluster, so the operator must decide.
+  if (isFinalized) history.step(['crash'], host);
+  settle(history, gateway);
   if (gateway.served.length === 0) return 'the gateway serves nothing';
-  if (!gateway.served.some((one) => one === host)) return undefined;
-  return `the gateway serves the stranger ${gateway.served.length > 1 ? 'too' : 'alone'}`;
+  return servesStranger() ? 'the gateway serves the stranger' : undefined;
 };
 
 test('the member, the command and the gateway find the true relation, or report it as unknown', () =>

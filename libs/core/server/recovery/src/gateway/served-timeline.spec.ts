@@ -238,25 +238,34 @@ describe('after data without an epoch has displaced the served timeline', () => 
   });
 
   test.each([
-    ['no epoch', STRANGER, 'unknown'],
-    ['an epoch', FINALIZED, 'other'],
-  ])('the return ends the use of a stranger with %s', (_name, frame, expected) => {
+    ['no epoch', STRANGER, 20_200, 'unknown'],
+    ['an epoch', FINALIZED, 30_100, 'other'],
+  ])('the return ends the use of a stranger with %s', (_name, frame, nowMs, expected) => {
     expect(served.check(2, frame, 20_100, 42n)).toBe('same');
     expect(served.awaits('http://m1')).toBe(true);
-    expect(served.check(1, report([7, 8], 25), 20_200, 41n)).toBe('changed');
-    expect(served.check(2, frame, 20_300, 42n)).toBe(expected);
+    expect(served.check(1, report([7, 8], 25), nowMs, 41n)).toBe('changed');
+    expect(served.check(2, frame, nowMs + 100, 42n)).toBe(expected);
     expect(served.awaits('http://m1')).toBe(false);
   });
 
-  test.each([
-    ['still has no epoch', STRANGER, 2 * HOUR_MS, 'changed'],
-    ['has had an epoch for less than an hour', FINALIZED, HOUR_MS - 1, 'changed'],
-    ['has had an epoch for an hour', FINALIZED, HOUR_MS, 'other'],
-    ['has been recovered', recovered(FINALIZED), 100, 'other'],
-  ])('that timeline returns when the served one %s', (_name, frame, ms, expected) => {
-    for (const nowMs of [30_000, 30_000 + ms]) served.check(2, frame, nowMs, 42n);
-    expect(served.check(1, report([7, 8], 25), 30_000 + ms, 41n)).toBe(expected);
+  test('a brief return does not displace data that has an epoch and a leader', () => {
+    served.check(2, FINALIZED, 20_100, 42n);
+    expect(served.check(1, report([7, 8], 25), 20_200, 41n)).toBe('other');
+    expect(served.check(2, FINALIZED, 40_000, 42n)).toBe('same');
   });
+
+  test.each([
+    ['still has no epoch', STRANGER, 2 * HOUR_MS, true],
+    ['has had an epoch for less than an hour', FINALIZED, HOUR_MS - 1, true],
+    ['has had an epoch for an hour', FINALIZED, HOUR_MS, false],
+    ['has been recovered', recovered(FINALIZED), 100, false],
+  ])(
+    'that timeline is retained or forgotten when the served one %s',
+    (_name, frame, ms, expected) => {
+      for (const nowMs of [30_000, 30_000 + ms]) served.check(2, frame, nowMs, 42n);
+      expect(served.awaits('http://m1')).toBe(expected);
+    },
+  );
 });
 
 test('an idle cluster is not used beside, or after, the recovery that has replaced it', () => {

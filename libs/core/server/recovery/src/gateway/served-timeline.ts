@@ -13,7 +13,8 @@
  *
  * Data without an epoch that keeps the only leader is followed, because a cluster that is not finalized looks
  * like that. So do a clone and a stranger, so that choice is provisional: the gateway retains the displaced
- * timeline, and returns to it as soon as it has a leader again.
+ * timeline, and returns to it when it has a leader again. Once the served data has an epoch, it is left only
+ * after it has lost its leader, like any other timeline.
  */
 import { type MembersFrame, SUMMARY_EPOCHS_MAX, type TimelineSummary } from '@conclave/wire';
 import { copyOfSummary } from '../model/data-copy.js';
@@ -163,8 +164,11 @@ export class ServedTimeline {
     const { summary } = reference;
     const relation = compare(report, reference);
     const isServed = reference === this.#served;
-    if (relation === 'same') return isServed ? 'same' : leaderId === 0n ? 'unknown' : 'changed';
-    const hasOnlyLeader = leaderId !== 0n && !(isServed && this.hasLeader(nowMs));
+    if (relation === 'same' && isServed) return 'same';
+    const yields = !isServed && this.summary?.origin === 0;
+    const hasOnlyLeader = leaderId !== 0n && (yields || !this.hasLeader(nowMs));
+    if (relation === 'same')
+      return hasOnlyLeader ? 'changed' : leaderId === 0n ? 'unknown' : 'other';
     link.unknownSinceMs =
       hasOnlyLeader && relation === 'unknown' ? (link.unknownSinceMs ?? nowMs) : null;
     const hasWaited = nowMs - (link.unknownSinceMs ?? nowMs) >= FIRST_EPOCH_MS;
