@@ -10,7 +10,8 @@ an entry, the Job therefore looks for extra members in the member list. If the l
 none, so a cluster that is down can still be upgraded.
 
 A rollback renders no template, so validate.yaml cannot reject one that turns TLS off. The Job of the target
-revision does that instead, before any object has changed.
+revision does that instead, before any object has changed. It permits the rollback of a failed upgrade, whose
+members still respond without TLS.
 
 `helm template` always renders an installation, and `kubectl apply` cannot change a Job, so that name has a checksum.
 */}}
@@ -44,8 +45,8 @@ spec:
             - -c
             - |
               {{- if not .Values.tls.enabled }}
-              if [ -n "$REQUIRES_TLS" ]; then
-                echo 'TLS cannot be turned off; nothing was changed. If the release is now pending-rollback, roll back to the revision that helm history shows as deployed' >&2
+              if [ -n "$REQUIRES_TLS" ] && ! conclavectl member list >/dev/null 2>&1; then
+                echo 'TLS cannot be turned off; nothing was changed. If the release is now pending-rollback, roll back to the revision that helm history shows as deployed. If no member has ever started with TLS, add --no-hooks instead' >&2
                 exit 1
               fi
               {{- end }}
