@@ -63,7 +63,7 @@ describe('the memory for stored data', () => {
   });
 
   test.each([
-    [1.01, 'delete any existing key', ['compaction REVISION && alarm disarm']],
+    [1.01, 'delete a key that you no longer need', ['compaction REVISION && alarm disarm']],
     [0.95, 'write any key', ['alarm disarm', 'compaction REVISION']],
   ])(
     'at %d, a compacted revision is followed by a write that the member accepts',

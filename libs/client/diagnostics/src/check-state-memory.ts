@@ -79,7 +79,7 @@ function freeMemory(
       );
       if (isCompacted) {
         // A full member accepts only deletes.
-        const write = disarms ? 'delete any existing key' : 'write any key';
+        const write = disarms ? 'delete a key that you no longer need' : 'write any key';
         return advice`revision ${String(revision)} is already compacted; if the usage does not fall, ${write} and compact at the new revision, which frees the keys of the last delete: ${[compact('REVISION'), ...andDisarm]}${orRaise}${retentionText(members)}`;
       }
       return advice`compact the history: ${[compact(revision), ...andDisarm]}${orRaise}${retentionText(members)}`;

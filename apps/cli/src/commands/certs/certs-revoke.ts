@@ -88,7 +88,8 @@ async function revoke({ args, environment, out, err }: CommandCall): Promise<voi
     out.line(offlineText(directory, await revokeCertificates(options)));
     if (connectError !== null) {
       const reason = `${NOT_CONFIRMED}: cannot connect: ${failureText(connectError)}`;
-      if (hasEndpoints) throw new Error(reason, { cause: connectError });
+      const advice = 'Correct the variables. If you need only the list, unset them.';
+      if (hasEndpoints) throw new Error(`${reason}\n${advice}`, { cause: connectError });
       err.print(`Warning: ${reason}`);
     } else if (hasEndpoints || settingOf(flags, environment, 'cert') !== '') {
       err.print(
