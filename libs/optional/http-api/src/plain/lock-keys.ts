@@ -21,7 +21,7 @@ export interface LockState {
   /** The first ticket. */
   readonly first: KeyValue | undefined;
   readonly marker: KeyValue | undefined;
-  /** The oldest one, unless a ticket has waited for longer. */
+  /** The one with the oldest write, unless a ticket has waited for longer. */
   readonly legacyWaiter: KeyValue | undefined;
   /** The caller's ticket. */
   readonly ticket: KeyValue | undefined;

@@ -9,6 +9,7 @@ import {
   LeaseService,
   RangeRequest,
   type RequestOp,
+  SortTarget,
   TxnRequest,
   createdAt,
   deleteOp,
@@ -50,7 +51,10 @@ export class LockQueue {
   async read(id: string | null): Promise<LockState> {
     const { keys } = this;
     const single = [keys.marker.key, ...(id === null ? [] : [keys.ticketOf(id)])];
-    const oldest = [keys.prefix, keys.legacyPrefix].map(firstUnder);
+    // Legacy waiters order themselves by their last write. In any other order, one of them and a ticket
+    // could wait for each other.
+    const firstWaiter = { ...firstUnder(keys.legacyPrefix), sortTarget: SortTarget.MOD };
+    const oldest = [firstUnder(keys.prefix), firstWaiter];
     const ranges = [...oldest, ...single.map((key) => RangeRequest.create({ key }))];
     const success = ranges.map((range) => rangeOp({ ...range, keysOnly: true }));
     const response = await this.#request.caller.call(KvService.txn, { success });
@@ -73,8 +77,7 @@ export class LockQueue {
   async obstacle(state: LockState, ticket: KeyValue): Promise<KeyValue | undefined> {
     const { first, marker, legacyWaiter } = state;
     if (first === undefined || equalBytes(first.key, ticket.key)) {
-      // A legacy waiter needs several requests for the marker, and would lose every race for it. It takes
-      // its last write for its place, so its create revision could make each wait for the other.
+      // A legacy waiter needs several requests for the marker, and would lose every race for it.
       const isOlder = (legacyWaiter?.modRevision ?? Infinity) < ticket.createRevision;
       return marker ?? (isOlder ? legacyWaiter : undefined);
     }

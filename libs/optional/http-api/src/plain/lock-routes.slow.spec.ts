@@ -7,6 +7,7 @@ import {
   LeaseService,
   LockService,
   PermissionType,
+  putOp,
 } from '@conclave/wire';
 import { PlainBench, type Reply, SERVERS, basic } from '../testing/plain-bench.js';
 
@@ -194,6 +195,16 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect((await bench.settle(reply)).outcome).toBe('204');
   });
 
+  test('it still waits for the next such waiter if the first writes its key again', async () => {
+    for (const name of ['first', 'second'])
+      await bench.send(`PUT /api/keys/job.queue/${name}?ttl=3000`);
+    expect(await send('PUT', A, '&wait=1&ttl=3000')).toBe(HELD);
+    await bench.send('PUT /api/keys/job.queue/first?ttl=3000');
+    expect(await send('PUT', A)).toBe(HELD);
+    await bench.send('DELETE /api/keys/job.queue/second');
+    expect(await send('PUT', A)).toBe('204');
+  });
+
   test('a permanent key with the name of the lock is an error, not a wait', async () => {
     await send('PUT', A, '&ttl=3000');
     const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
@@ -214,10 +225,8 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(await bench.outcome('GET /api/locks/job')).toBe('404 key-not-found');
     expect(await bench.outcome(`PUT ${url(A, '&ttl=3000')}`, {}, 'one')).toBe('204');
     await bench.send(line.replace('N', '2'));
-    expect([await send('PUT', B), (await bench.send('GET /api/locks/job')).text]).toEqual([
-      HELD,
-      'one',
-    ]);
+    expect(await send('PUT', B)).toBe(HELD);
+    expect((await bench.send('GET /api/locks/job')).text).toBe('one');
     const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
     await send('DELETE', A);
     expect((await bench.settle(reply)).outcome).toBe('204');
@@ -237,13 +246,26 @@ describe.each(SERVERS)('on a %s', (server) => {
     }
   });
 
+  test('it refuses the lock if a ticket may be hidden behind too much data', async () => {
+    for (let i = 0; i < 100; i++) {
+      const success = Array.from({ length: 100 }, (_, j) =>
+        putOp(encodeUtf8(`job/${i}.${j}`), JOB, 0n),
+      );
+      bench.cluster.ok(KvService.txn, { success });
+    }
+    expect(await bench.outcome('GET /api/locks/job')).toBe('404 key-not-found');
+    const { ID: lease } = bench.cluster.ok(LeaseService.leaseGrant, { TTL: 3_000 });
+    bench.cluster.ok(KvService.put, { key: encodeUtf8(`job/${lease.toString(16)}`), lease });
+    expect(await send('PUT', A)).toBe('400 invalid-request');
+  });
+
   test('after a wait, the ETag is the token for the key of the name', async () => {
     await send('PUT', A, '&ttl=3000');
     const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
     await send('DELETE', A);
     const { etag } = (await bench.settle(reply)).headers;
-    const later = [await bench.send(`POST ${url(B)}`), await bench.send(`PUT ${url(B)}`)];
-    expect(later.map(({ headers }) => headers.etag)).toEqual([etag, etag]);
+    for (const method of ['POST', 'PUT'])
+      expect((await bench.send(`${method} ${url(B)}`)).headers.etag).toBe(etag);
     expect(await bench.outcome(`PUT /api/keys/state?lock=job@${etag?.slice(1, -1)}`)).toBe('204');
   });
 
@@ -251,7 +273,8 @@ describe.each(SERVERS)('on a %s', (server) => {
     await send('PUT', A, '&ttl=3000');
     const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
     await bench.send(`DELETE /api/keys/job/${A}`);
-    expect([(await bench.settle(reply)).outcome, await send('POST', A)]).toEqual(['204', LOST]);
+    expect((await bench.settle(reply)).outcome).toBe('204');
+    expect(await send('POST', A)).toBe(LOST);
     await bench.send(`DELETE /api/keys/job/${B}`);
     expect(await send('PUT', C)).toBe('204');
   });
@@ -261,7 +284,8 @@ describe.each(SERVERS)('on a %s', (server) => {
     await send('PUT', A, '&ttl=3000');
     const { ID: lease } = bench.cluster.ok(LeaseService.leaseGrant, { TTL: 3_000 });
     bench.cluster.ok(KvService.put, { key: encodeUtf8('job/data'), lease });
-    expect([await send('PUT', B), await send('POST', A)]).toEqual([HELD, '204']);
+    expect(await send('PUT', B)).toBe(HELD);
+    expect(await send('POST', A)).toBe('204');
   });
 
   test('a follower sees each holder, and is not woken by waiters', async () => {
