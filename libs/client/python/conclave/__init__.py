@@ -66,6 +66,7 @@ class Lock:
     `queue_token` is the fencing token that is ordered with those of the SDK and etcd's clients."""
 
     queue_token: int = 0  # Only Client sets it.
+    _is_rejected = False  # A server has responded with lock-lost.
 
     def __init__(self, client: Client, key: _Text, token: int) -> None:
         self.key, self.token, self.lost, self._client = key, token, threading.Event(), client
@@ -211,32 +212,19 @@ class Client:
         The default value is HOST:PID."""
         if not isinstance(ttl, int) or ttl < 1:
             raise ValueError(f"ttl must be a positive number of whole seconds, got {ttl!r}")
-        query, lock = {"key": key, "id": uuid.uuid4().hex}, None
-        until = math.inf if timeout is None else time.monotonic() + timeout
-        mutex, is_released = threading.Lock(), False
-
-        def release() -> None:
-            """This also leaves the queue. A caller that has given up gets the shortest delay."""
-            nonlocal is_released
-            with mutex:
-                if not is_released:
-                    self._remove("locks", query, {}, ttl if lock else 0)
-                is_released = True
-
+        query: dict[str, Any] = {"key": key, "id": uuid.uuid4().hex}
+        lock, until = None, math.inf if timeout is None else time.monotonic() + timeout
         try:
             granted = self._acquire(query, value or f"{socket.gethostname()}:{os.getpid()}", ttl, until)
-            if not granted.headers["ETag"]:
-                raise Error(501, "a proxy has removed the header ETag")
-            lock = Lock(self, key, int(granted.headers["ETag"].strip('W/"')))
-            lock.queue_token = int(granted.headers["Conclave-Fencing-Token"])
-            threading.Thread(
-                target=self._hold, args=(lock, query, ttl, granted, release), daemon=True
-            ).start()
+            lock = Lock(self, key, _number(granted, "ETag"))
+            lock.queue_token = query["token"] = _number(granted, "Conclave-Fencing-Token")
+            threading.Thread(target=self._hold, args=(lock, query, ttl, granted), daemon=True).start()
             yield lock
         finally:
             if lock:
                 lock.lost.set()
-            release()
+            # This also leaves the queue. A caller that has given up gets the shortest delay.
+            self._remove("locks", query, {}, ttl if lock else 0)
 
     def campaign(
         self, name: _Data, value: _Data = "", ttl: int = 30, timeout: float | None = None
@@ -283,23 +271,25 @@ class Client:
             if time.monotonic() >= until:
                 raise TimeoutError(f"timed out waiting for the lock {query['key']!r}")
 
-    def _hold(
-        self, lock: Lock, query: Mapping[str, Any], ttl: int, granted: Response, release: Callable[[], None]
-    ) -> None:
+    def _hold(self, lock: Lock, query: Mapping[str, Any], ttl: int, granted: Response) -> None:
         """A timer signals the end of the TTL, because a renewal can block."""
-        query = {**query, "token": lock.queue_token}
-        while not lock.lost.wait(_expiry(granted) - ttl * 2 / 3 - time.monotonic()):
-            timer = threading.Timer(_expiry(granted) - time.monotonic(), lock.lost.set)
+        expiry = _expiry(granted)
+        while not lock.lost.wait(expiry - ttl * 2 / 3 - time.monotonic()):
+            timer = threading.Timer(expiry - time.monotonic(), lock.lost.set)
             timer.start()
             try:
-                granted = self._send("POST", "locks", query, {}, None, ttl, _expiry(granted))
+                expiry = _expiry(self._send("POST", "locks", query, {}, None, ttl, expiry))
             except Error as error:
                 if not lock.lost.is_set():
-                    log.warning("cannot renew the lock %r: %s", query["key"], error)
+                    log.warning("cannot renew the lock %r: %s", lock.key, error)
+                if error.code == "lock-lost":
+                    lock._is_rejected = True
                 lock.lost.set()
-                if error.code == "lock-lost":  # If only NAME was deleted, the ticket would block the queue.
-                    release()
             timer.cancel()
+        # If only NAME was deleted, the ticket blocks the queue, but no longer guards the running block.
+        # After any other failure, the lock may still be held, and the block has the rest of the TTL to stop.
+        if lock._is_rejected:
+            self._remove("locks", query, {}, ttl)
 
     def _renew(self, key: _Data, etag: str, ttl: float) -> bool:
         return self._send("POST", "renew", {"key": key}, {"If-Match": etag}, ttl=ttl).status == 204
@@ -352,6 +342,7 @@ class Client:
                 return self._send(method, "keys", query, {**headers, "Write-Id": str(write_id)}, body, ttl)
             except Error as error:
                 if lock and error.code == "lock-lost":
+                    lock._is_rejected = True
                     lock.lost.set()
                     raise LockLost(error.status, json.dumps(error.fields)) from None
                 if restarts == 0 or error.code != "not-applied":
@@ -386,8 +377,9 @@ class Client:
                     return Response(error.status, {"ETag": None}, b"", sent)
                 if "writeIdTime" in error.fields:
                     self._offset_ms = error.fields["writeIdTime"] - _monotonic_ms()
-                # During an upgrade, another server may have the route. For a renewal, one has had it.
-                outdated = [*outdated, current] if _is_outdated(route, error) and method != "POST" else []
+                # During an upgrade, another server may have the route. If there is a token, one has had it.
+                is_outdated = _is_outdated(route, error) and "token" not in query
+                outdated = [*outdated, current] if is_outdated else []
                 if len(outdated) >= count and len(set(outdated)) == len(self._endpoints):
                     message = "locks and elections need Conclave 0.7 or later; upgrade the servers"
                     raise Error(404, json.dumps({**error.fields, "message": message})) from None
@@ -607,9 +599,15 @@ def _redirect_of(response: HTTPResponse, url: str) -> tuple[str, str] | None:
     return (f"{target.scheme}://{target.netloc}", path) if target.scheme in ("http", "https") else None
 
 
+def _number(response: Response, header: str) -> int:
+    if not (text := response.headers.get(header)):
+        raise Error(501, f"a proxy has removed the header {header}")
+    return int(text.strip('W/"'))
+
+
 def _expiry(granted: Response) -> float:
     """The TTL counts from when the request was sent, and includes the wait."""
-    return float(granted.sent + int(granted.headers["Conclave-TTL"]))
+    return float(granted.sent + _number(granted, "Conclave-TTL"))
 
 
 def _leader_of(response: Response) -> _Text | None:

@@ -7,6 +7,7 @@ import os
 import socket
 import threading
 import unittest
+from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import SimpleNamespace
 from unittest import mock
@@ -24,14 +25,15 @@ def error(status, code):
 
 
 def grant(ttl=600, etag='"9"'):
-    return 204, {"Conclave-TTL": ttl, "Conclave-Fencing-Token": 7, **({"ETag": etag} if etag else {})}, ""
+    return 204, {"Conclave-TTL": ttl, "Conclave-Fencing-Token": 7, "ETag": etag}, ""
 
 
 def redirect(location, status=307):
     return status, {"Location": location}, ""
 
 
-OUTDATED = error(404, "route-not-found")
+OUTDATED, LOST = error(404, "route-not-found"), error(409, "lock-lost")
+CLUSTER_TIME = (409, {}, '{"writeIdTime":1800000000000}')
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -92,6 +94,17 @@ def connections(server):
 
 
 class Locks(Case):
+    @contextmanager
+    def lost_lock(self, server, work=lambda lock: None):
+        """Calls work with a lock, and runs the block once the lock's thread has ended."""
+        client, ended = self.client(server), threading.Event()
+        hold = client._hold
+        self.patch(mock.patch.object(client, "_hold", lambda *args: (hold(*args), ended.set())))
+        with client.lock("a", ttl=600) as lock:
+            work(lock)
+            self.assertTrue(ended.wait(HANG_SECONDS) and lock.lost.is_set())
+            yield lock
+
     def test_a_free_lock_takes_two_requests_and_names_its_holder(self):
         server = self.serve(grant(), DONE, grant())
         with self.client(server).lock("a b") as lock:
@@ -104,21 +117,22 @@ class Locks(Case):
         self.assertNotEqual(server.requests[0].query["id"], server.requests[2].query["id"])
 
     def test_a_write_is_guarded_by_the_name_and_its_revision(self):
-        server = self.serve(grant(etag='W/"9"'), (409, {}, '{"writeIdTime":1800000000000}'))
+        server = self.serve(grant(etag='W/"9"'), CLUSTER_TIME)
         with self.client(server).lock(b"a b") as lock:
             self.assertEqual((lock.key, lock.token, lock.queue_token), (b"a b", 9, 7))
             lock.put("k", "v")
         self.assertEqual(server.requests[2].query["lock"], "a b@9")
 
-    def test_a_grant_without_a_token_is_released(self):
-        server = self.serve(grant(etag=None))
-        with self.assertRaisesRegex(conclave.Error, "ETag"), self.client(server).lock("a"):
-            self.fail("held")
-        self.assertEqual(methods(server), "PUT DELETE")
+    def test_a_grant_without_a_header_is_released(self):
+        for header in grant()[1]:
+            server = self.serve((204, {k: v for k, v in grant()[1].items() if k != header}, ""))
+            with self.assertRaisesRegex(conclave.Error, header), self.client(server).lock("a"):
+                self.fail("held")
+            self.assertEqual(methods(server), "PUT DELETE")
 
     def test_a_waiter_keeps_its_id_on_every_server(self):
         first = self.serve(error(423, "lock-held"), error(503, "unavailable"))
-        second = self.serve(error(409, "lock-lost"), grant())
+        second = self.serve(LOST, grant())
         with self.client(first, second).lock("a"):
             pass
         self.assertEqual((methods(first), methods(second)), ("PUT PUT", "PUT PUT DELETE"))
@@ -143,19 +157,25 @@ class Locks(Case):
         with self.client(server).lock("a", ttl=600) as lock:
             self.assertTrue(lock.lost.wait(HANG_SECONDS))
 
-    def test_a_rejected_renewal_ends_the_lock(self):
-        server = self.serve(grant(300), grant(300), error(409, "lock-lost"))
-        with self.client(server).lock("a", ttl=600) as lock:
-            self.assertTrue(lock.lost.wait(HANG_SECONDS))
+    def test_a_rejected_renewal_releases_the_lock_while_the_block_runs(self):
+        server = self.serve(grant(300), grant(300), LOST)
+        with self.lost_lock(server) as lock:
             self.assertRaises(conclave.LockLost, lock.put, "k", "v")
-        self.assertEqual(methods(server), "PUT POST POST DELETE")
+            self.assertEqual(methods(server), "PUT POST POST DELETE")
         self.assertEqual(server.requests[1].query["token"], "7")
 
-    def test_a_lock_that_was_taken_away_is_released_while_the_block_runs(self):
-        client, released = self.client(self.serve(grant(300), error(409, "lock-lost"))), threading.Event()
-        self.patch(mock.patch.object(client, "_remove", lambda *_: released.set()))
-        with client.lock("a", ttl=600) as lock:
-            self.assertTrue(released.wait(HANG_SECONDS) and lock.lost.is_set())
+    def test_a_rejected_write_releases_the_lock_while_the_block_runs(self):
+        server = self.serve(grant(), CLUSTER_TIME, LOST)
+        with self.lost_lock(server, lambda lock: self.assertRaises(conclave.LockLost, lock.put, "k", "v")):
+            self.assertEqual(methods(server), "PUT DELETE PUT DELETE")
+            self.assertEqual(server.requests[3].query["id"], server.requests[0].query["id"])
+
+    def test_another_failure_of_a_renewal_releases_the_lock_after_the_block(self):
+        for failure in (error(403, "permission-denied"), DONE):  # DONE lacks the TTL.
+            server = self.serve(grant(300), failure)
+            with self.lost_lock(server):
+                self.assertEqual(methods(server), "PUT POST")
+            self.assertEqual(methods(server), "PUT POST DELETE")
 
     def test_an_older_server_is_an_error_unless_another_has_the_route(self):
         old = self.serve(*[OUTDATED] * 9)
@@ -178,11 +198,10 @@ class Locks(Case):
         with mock.patch("time.sleep", lambda _: moves and setattr(client, "_current", moves.pop())):
             self.assertEqual(client.leader("a"), "me")
 
-    def test_a_renewal_outlasts_older_servers(self):
-        server = self.serve(grant(300), OUTDATED, OUTDATED, error(409, "lock-lost"))
-        with self.client(server).lock("a", ttl=600) as lock:
-            self.assertTrue(lock.lost.wait(HANG_SECONDS))
-        self.assertEqual(methods(server), "PUT POST POST POST DELETE")
+    def test_a_renewal_and_a_release_outlast_older_servers(self):
+        server = self.serve(grant(300), OUTDATED, OUTDATED, LOST, OUTDATED, OUTDATED)
+        with self.lost_lock(server):
+            self.assertEqual(methods(server), "PUT POST POST POST DELETE DELETE DELETE")
 
     def test_a_follower_receives_each_leader_once(self):
         none, same = error(404, "key-not-found"), (304, {}, "")
