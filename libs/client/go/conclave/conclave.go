@@ -45,10 +45,11 @@ type Response struct {
 	ETag, Body  string `json:"-"`
 	Code        string
 	WriteIDTime int64
-	sent        time.Time // When the last attempt began.
-	awaitsLogin bool      // LOGIN_FILE has changed, or may change soon.
+	awaitsLogin bool // LOGIN_FILE has changed, or may change soon.
 
 	conclaveOutdated bool      // The server has no /api/locks.
+	conclaveUnusable bool      // A retry can help only on another server.
+	conclaveFinal    bool      // Every server is unusable.
 	conclaveExpiry   time.Time // When the granted TTL ends.
 	conclaveToken    string    // The header Conclave-Fencing-Token.
 }
@@ -59,7 +60,7 @@ func (r Response) OK() bool { return r.Status/100 == 2 }
 func (r Response) err() error {
 	if r.Code == "lock-lost" {
 		return ErrConclaveLockLost
-	} else if r.conclaveOutdated {
+	} else if r.conclaveOutdated && r.conclaveFinal {
 		return fmt.Errorf("status 404: locks and elections need Conclave 0.7 or later; upgrade the servers")
 	} else if !r.OK() {
 		return fmt.Errorf("status %d: %s", r.Status, strings.TrimSpace(r.Body))
@@ -76,11 +77,11 @@ func (r Response) conclaveErr(ctx context.Context) error {
 }
 
 func (r Response) conclaveServerFailed() bool {
-	return r.Status == 0 || r.Status >= 500 && r.Status != 501 && r.Status != 507
+	return r.conclaveOutdated || r.Status == 0 || r.Status >= 500 && r.Status != 501 && r.Status != 507
 }
 
 func (r Response) temporary() bool {
-	return r.conclaveServerFailed() || r.awaitsLogin || r.Status == 408 || r.Status == 429
+	return !r.conclaveFinal && (r.conclaveServerFailed() || r.awaitsLogin || r.Status == 408 || r.Status == 429)
 }
 
 // Client is safe for concurrent use.
@@ -116,7 +117,10 @@ func NewClient() (*Client, error) {
 		// The files are read for each connection, because certificates are renewed.
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			pair, err := tls.LoadX509KeyPair(file, os.Getenv("KEY_FILE"))
-			return &pair, err
+			if err != nil {
+				return nil, fmt.Errorf("tls: cannot load the client certificate: %w", err)
+			}
+			return &pair, nil
 		}
 	}
 	endpoints := strings.Split(cmp.Or(os.Getenv("ENDPOINTS"), "http://127.0.0.1:2379"), ",")
@@ -219,11 +223,11 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 		if ctx.Err() == context.Canceled && (stream == nil || context.Cause(ctx) != os.ErrDeadlineExceeded) {
 			return
 		}
-		if result.temporary() || result.conclaveOutdated {
+		if result.temporary() {
 			c.current.CompareAndSwap(current, (current+1)%int64(len(c.endpoints)))
 		}
 		// Other temporary errors keep the connection, because a handshake would add to an overload.
-		if used, ok := address.Load().(string); ok && (result.conclaveServerFailed() || result.conclaveOutdated) {
+		if used, ok := address.Load().(string); ok && result.conclaveServerFailed() {
 			c.conclaveDialer.addFailure(used)
 			pool.CloseIdleConnections()
 		}
@@ -247,7 +251,11 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 		request.Header.Set(name, value)
 	}
 	response, err := pool.Do(request)
-	if err != nil {
+	if conclaveIsCertificateError(err) {
+		// If the settings have worked before, a certificate has expired or changed, and may be replaced soon.
+		log.Printf("cannot connect to %s: %v", request.URL.Host, err.(*url.Error).Err)
+		return Response{Body: err.Error(), conclaveUnusable: !c.accepted.Load()}
+	} else if err != nil {
 		return Response{Body: err.Error()}
 	}
 	defer response.Body.Close()
@@ -262,7 +270,7 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 	if err != nil {
 		return Response{Body: err.Error()}
 	}
-	result = Response{Status: response.StatusCode, ETag: response.Header.Get("ETag"), Body: string(text), sent: sent}
+	result = Response{Status: response.StatusCode, ETag: response.Header.Get("ETag"), Body: string(text)}
 	if ttl, err := time.ParseDuration(response.Header.Get("Conclave-TTL") + "s"); err == nil {
 		result.conclaveExpiry, result.conclaveToken = sent.Add(ttl), response.Header.Get("Conclave-Fencing-Token")
 	}
@@ -274,7 +282,30 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 		c.startMs.Store(result.WriteIDTime - time.Since(c.start).Milliseconds())
 	}
 	result.conclaveOutdated = result.Code == "route-not-found" && strings.HasPrefix(route, "locks")
+	// During an upgrade, another server may have the route. If there is a token, one has had it.
+	result.conclaveUnusable = result.conclaveOutdated && !strings.Contains(route, "&token=")
 	return result
+}
+
+// conclaveIsCertificateError examines the text, because the server's TLS alerts have no exported type.
+func conclaveIsCertificateError(err error) bool {
+	failure, ok := err.(*url.Error)
+	return ok && strings.Contains(failure.Err.Error(), "tls: ") && strings.Contains(failure.Err.Error(), "certificate")
+}
+
+// conclaveStreak has the endpoints of the latest consecutive attempts whose server was unusable.
+type conclaveStreak []int64
+
+// conclaveAdd reports whether all endpoints are unusable. A single one gets two attempts, because it may be
+// a load balancer.
+func (s *conclaveStreak) conclaveAdd(response Response, endpoint int64, endpoints int) bool {
+	if !response.conclaveUnusable {
+		*s = nil
+		return false
+	}
+	*s = append(*s, endpoint)
+	conclaveslices.Sort(*s)
+	return len(*s) >= 2 && len(conclaveslices.Compact(conclaveslices.Clone(*s))) == endpoints
 }
 
 // conclaveBackOff sleeps for a random time, so that clients do not retry together, and returns the next limit.
@@ -306,24 +337,14 @@ func (c *Client) Send(ctx context.Context, method, route, body string, headers H
 // as long, in case all are slow. The server may delay its response by wait.
 func (c *Client) sendWithin(ctx context.Context, ttl, wait time.Duration, method, route, body string, headers Headers) Response {
 	count := max(2, len(c.endpoints))
-	outdated := map[int64]bool{} // The endpoints of the latest consecutive responses without the route.
-	streak := 0                  // The number of those responses.
+	var streak conclaveStreak
 	timeout := min(ttl/2/time.Duration(count), 10*time.Second)
 	for start, attempt, delay := time.Now(), 1, conclaveFirstDelay; ; attempt++ {
 		limited, cancel := context.WithTimeout(ctx, timeout+wait)
 		current := c.current.Load()
 		response := c.attempt(limited, method, route, body, headers, nil)
 		cancel()
-		if response.conclaveOutdated {
-			// During an upgrade, another server may have the route. For a renewal, one has had it.
-			outdated[current], streak = true, streak+1
-			if streak < count || len(outdated) < len(c.endpoints) || method == "POST" {
-				response = Response{Body: response.Body}
-			}
-		} else {
-			clear(outdated)
-			streak = 0
-		}
+		response.conclaveFinal = streak.conclaveAdd(response, current, len(c.endpoints))
 		if !response.temporary() || ctx.Err() != nil || time.Since(start) > time.Minute {
 			return response
 		}
@@ -421,7 +442,7 @@ func (c *Client) ListKeys(ctx context.Context, prefix, delimiter string) ([]Conc
 
 // Register is RegisterWithTTL with a TTL of 30 seconds.
 func (c *Client) Register(ctx context.Context, key, value string) {
-	c.keepKey(ctx, key, value, "", 30*time.Second, 3*time.Second)
+	c.keepKey(ctx, key, value, 30*time.Second)
 }
 
 // RegisterWithTTL keeps a key until ctx ends, and then deletes it. It writes the key again if it is lost,
@@ -430,36 +451,25 @@ func (m conclaveMethods) RegisterWithTTL(ctx context.Context, key, value string,
 	if err := conclaveCheckTTL(ttl); err != nil {
 		return err
 	}
-	m.conclaveClient.keepKey(ctx, key, value, "", ttl, min(ttl/3, 3*time.Second))
+	m.conclaveClient.keepKey(ctx, key, value, ttl)
 	return nil
 }
 
-func (c *Client) keepKey(ctx context.Context, key, value, etag string, ttl, interval time.Duration) {
-	for ; ctx.Err() == nil; conclaveSleep(ctx, interval) {
-		if etag != "" && c.renewKey(ctx, key, etag, ttl).OK() {
+func (c *Client) keepKey(ctx context.Context, key, value string, ttl time.Duration) {
+	query, etag := "?key="+url.QueryEscape(key), ""
+	for ; ctx.Err() == nil; conclaveSleep(ctx, min(ttl/3, 3*time.Second)) {
+		if etag != "" && c.sendWithin(ctx, ttl, 0, "POST", "renew"+query, "", Headers{"If-Match": etag}).OK() {
 			continue
 		}
-		if put := c.putExpiring(ctx, key, value, ttl, nil); put.OK() {
+		if put := c.writeWithin(ctx, ttl, "PUT", fmt.Sprintf("keys%s&ttl=%d", query, ttl/time.Second), value, nil); put.OK() {
 			etag = put.ETag
 		} else if ctx.Err() == nil {
 			log.Print("cannot register: ", put.Body)
 		}
 	}
 	if etag != "" {
-		c.removeKey(key, etag, ttl)
+		c.conclaveRemove("keys"+query, Headers{"If-Match": etag}, ttl)
 	}
-}
-
-func (c *Client) putExpiring(ctx context.Context, key, value string, ttl time.Duration, conditions Headers) Response {
-	return c.writeWithin(ctx, ttl, "PUT", fmt.Sprintf("keys?key=%s&ttl=%d", url.QueryEscape(key), ttl/time.Second), value, conditions)
-}
-
-func (c *Client) renewKey(ctx context.Context, key, etag string, ttl time.Duration) Response {
-	return c.sendWithin(ctx, ttl, 0, "POST", "renew?key="+url.QueryEscape(key), "", Headers{"If-Match": etag})
-}
-
-func (c *Client) removeKey(key, etag string, ttl time.Duration) {
-	c.conclaveRemove("keys?key="+url.QueryEscape(key), Headers{"If-Match": etag}, ttl)
 }
 
 func conclaveCheckTTL(ttl time.Duration) error {
@@ -486,7 +496,7 @@ type ConclaveLock struct {
 	Token  int64  // The fencing token, which is higher for each holder. It is the create revision of Key.
 	client *Client
 	held   context.Context
-	lose   func()
+	lose   func() // Ends the lock after a server has responded with lock-lost.
 }
 
 // conclaveQueueToken is a key in ConclaveLock.held. A field would break the programs that create a
@@ -554,16 +564,16 @@ func (m conclaveMethods) Campaign(ctx context.Context, name, value string, ttl t
 	if _, err := fmt.Sscan(strings.Trim(granted.ETag, `W/"`)+" "+granted.conclaveToken, &token, &queueToken); err != nil {
 		return fmt.Errorf("cannot acquire the lock %s: a proxy has removed the header ETag or Conclave-Fencing-Token", name)
 	}
+	route += fmt.Sprint("&token=", queueToken)
 	// The renewals outlast ctx, because work may still be running.
 	held, endHold := context.WithCancel(context.WithValue(context.Background(), conclaveQueueToken{}, queueToken))
 	ctx, cancel := context.WithCancelCause(ctx)
-	lock := &ConclaveLock{name, token, c, held, func() { endHold(); cancel(ErrConclaveLockLost) }}
-	defer lock.lose()
-	go func() {
-		if lock.renew(fmt.Sprint(route, "&token=", queueToken), granted.conclaveExpiry, ttl) == "lock-lost" {
-			release() // If only NAME was deleted, the ticket would block the queue.
-		}
-	}()
+	stop := func() { endHold(); cancel(ErrConclaveLockLost) }
+	defer stop()
+	// If only NAME was deleted, the ticket blocks the queue, but no longer guards the running work. After any
+	// other failure, the lock may still be held, and work has the rest of the TTL to stop.
+	lock := &ConclaveLock{name, token, c, held, func() { stop(); go release() }}
+	go lock.renew(route, granted.conclaveExpiry, ttl, stop)
 	return work(ctx, lock)
 }
 
@@ -575,6 +585,8 @@ func (c *Client) conclaveAcquire(ctx context.Context, route, value string, ttl t
 	for wait, delay := time.Second, conclaveFirstDelay; ctx.Err() == nil; wait = longWait {
 		limits := fmt.Sprintf("&ttl=%d&wait=%d", ttl/time.Second, wait/time.Second)
 		switch last := c.sendWithin(ctx, ttl, wait, "PUT", route+limits, value, nil); {
+		case last.OK() && last.conclaveExpiry.IsZero():
+			return last, fmt.Errorf("a proxy has removed the header Conclave-TTL")
 		case last.OK() && time.Now().Before(last.conclaveExpiry):
 			return last, nil
 		case last.Code == "lock-held":
@@ -587,22 +599,21 @@ func (c *Client) conclaveAcquire(ctx context.Context, route, value string, ttl t
 	return Response{}, ctx.Err()
 }
 
-// renew signals the end of the TTL with a timer, because a renewal can block. It returns the code of a
-// rejection.
-func (l *ConclaveLock) renew(route string, expiry time.Time, ttl time.Duration) string {
-	defer l.lose()
-	timer := time.AfterFunc(time.Until(expiry), l.lose)
+// renew signals the end of the TTL with a timer, because a renewal can block.
+func (l *ConclaveLock) renew(route string, expiry time.Time, ttl time.Duration, stop func()) {
+	timer := time.AfterFunc(time.Until(expiry), stop)
 	defer timer.Stop()
 	for l.held.Err() == nil {
 		conclaveSleep(l.held, time.Until(expiry)-ttl/3*2)
 		if last := l.client.sendWithin(l.held, ttl, 0, "POST", route, "", nil); last.OK() {
 			expiry = last.conclaveExpiry
 			timer.Reset(time.Until(expiry))
+		} else if last.Code == "lock-lost" {
+			l.lose()
 		} else if !last.temporary() {
-			return last.Code
+			stop()
 		}
 	}
-	return ""
 }
 
 // Leader returns the value of an election's leader or a lock's holder, and whether there is one.
@@ -662,7 +673,9 @@ func (m conclaveMethods) FollowContext(ctx context.Context, prefix string, chang
 			onStale(value)
 		}
 	}
+	var streak conclaveStreak
 	for delay := conclaveFirstDelay; ; delay = conclaveBackOff(ctx, delay, time.Hour) {
+		current := m.conclaveClient.current.Load()
 		// Heartbeats arrive every 10 seconds, so a longer silence is a dead connection.
 		stream, cancel := context.WithCancelCause(ctx)
 		silence := time.AfterFunc(25*time.Second, func() { cancel(os.ErrDeadlineExceeded) })
@@ -703,7 +716,7 @@ func (m conclaveMethods) FollowContext(ctx context.Context, prefix string, chang
 		cancel(nil)
 		if ctx.Err() != nil {
 			return ctx.Err()
-		} else if !response.temporary() {
+		} else if !response.temporary() || streak.conclaveAdd(response, current, len(m.conclaveClient.endpoints)) {
 			return fmt.Errorf("cannot follow %s: %s", prefix, response.Body)
 		}
 		setStale(true)

@@ -6,12 +6,14 @@ package conclave
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"io"
+	"log"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -166,11 +168,14 @@ func TestWriteIsGuardedByTheNameAndItsRevision(t *testing.T) {
 	expect(t, s.parameter("lock")[2], "a b@9")
 }
 
-func TestGrantWithoutATokenIsReleased(t *testing.T) {
-	s := serve(t, respond(204, "", "Conclave-TTL", "600", "Conclave-Fencing-Token", "7"))
-	client, ctx, _ := connect(t, s.URL)
-	expect(t, strings.Contains(fmt.Sprint(client.RunLocked(ctx, "a", longTTL, idle)), "ETag"), true)
-	expect(t, s.methods(), "PUT DELETE")
+func TestGrantWithoutAHeaderIsReleased(t *testing.T) {
+	headers := []string{"Conclave-TTL", "600", "Conclave-Fencing-Token", "7", "ETag", `"9"`}
+	for i := 0; i < len(headers); i += 2 {
+		s := serve(t, respond(204, "", slices.Delete(slices.Clone(headers), i, i+2)...))
+		client, ctx, _ := connect(t, s.URL)
+		expect(t, strings.Contains(fmt.Sprint(client.RunLocked(ctx, "a", longTTL, idle)), headers[i]), true)
+		expect(t, s.methods(), "PUT DELETE")
+	}
 }
 
 func TestWaiterKeepsItsIDOnEveryServer(t *testing.T) {
@@ -206,7 +211,7 @@ func TestRejectedRenewalEndsTheLock(t *testing.T) {
 	client, ctx, _ := connect(t, s.URL)
 	expect(t, client.RunLocked(ctx, "a", longTTL, untilLost), ErrConclaveLockLost)
 	expect(t, s.methods(), "PUT POST POST DELETE")
-	expect(t, s.parameter("token"), []string{"", "7", "7", ""})
+	expect(t, s.parameter("token"), []string{"", "7", "7", "7"})
 }
 
 func TestLockThatWasTakenAwayIsReleasedWhileTheWorkRuns(t *testing.T) {
@@ -219,6 +224,30 @@ func TestLockThatWasTakenAwayIsReleasedWhileTheWorkRuns(t *testing.T) {
 		return errors.Join(released.Err(), context.Cause(ctx))
 	}), errors.Join(context.Canceled, ErrConclaveLockLost))
 	expect(t, s.methods(), "PUT POST DELETE")
+}
+
+func TestRejectedWriteReleasesTheLockWhileTheWorkRuns(t *testing.T) {
+	released, signal := context.WithTimeout(context.Background(), 30*time.Second)
+	defer signal()
+	s := serve(t, grant("600"), clusterTime, reject(409, "lock-lost"), func(http.ResponseWriter, *http.Request) { signal() })
+	client, ctx, _ := connect(t, s.URL)
+	expect(t, client.RunLocked(ctx, "a", longTTL, func(ctx context.Context, lock *ConclaveLock) error {
+		expect(t, lock.Put(ctx, "k", "v"), ErrConclaveLockLost)
+		expect(t, context.Cause(ctx), ErrConclaveLockLost)
+		<-released.Done()
+		return released.Err()
+	}), context.Canceled)
+	expect(t, s.methods(), "PUT PUT PUT DELETE")
+}
+
+func TestAnotherFailureOfARenewalDoesNotReleaseTheLock(t *testing.T) {
+	for _, failure := range []reply{reject(403, "permission-denied"), done} { // done lacks the TTL.
+		client, ctx, _ := connect(t, serve(t, failure, frozen).URL)
+		held, stop := context.WithCancel(ctx)
+		lock := &ConclaveLock{"a", 9, client, held, func() { t.Error("released"); stop() }}
+		lock.renew("locks?key=a&token=7", time.Now().Add(longTTL/2), longTTL, stop)
+		expect(t, held.Err(), context.Canceled)
+	}
 }
 
 func TestOlderServerIsAnErrorUnlessAnotherHasTheRoute(t *testing.T) {
@@ -245,11 +274,78 @@ func TestFailureOfTheNewerServerIsNotAMissingRoute(t *testing.T) {
 	}
 }
 
-func TestRenewalOutlastsOlderServers(t *testing.T) {
-	s := serve(t, grant("300"), outdated, outdated, reject(409, "lock-lost"))
+func TestRenewalAndReleaseOutlastOlderServers(t *testing.T) {
+	s := serve(t, grant("300"), outdated, outdated, reject(409, "lock-lost"), outdated, outdated)
 	client, ctx, _ := connect(t, s.URL)
 	expect(t, client.RunLocked(ctx, "a", longTTL, untilLost), ErrConclaveLockLost)
-	expect(t, s.methods(), "PUT POST POST POST DELETE")
+	expect(t, s.methods(), "PUT POST POST POST DELETE DELETE DELETE")
+}
+
+func serveTLS(t *testing.T, clientAuth tls.ClientAuthType) *httptest.Server {
+	s := httptest.NewUnstartedServer(done)
+	s.TLS, s.Config.ErrorLog = &tls.Config{ClientAuth: clientAuth}, log.New(io.Discard, "", 0)
+	s.StartTLS()
+	t.Cleanup(s.Close)
+	return s
+}
+
+func captureLog(t *testing.T) *strings.Builder {
+	output := &strings.Builder{}
+	log.SetOutput(output)
+	t.Cleanup(func() { log.SetOutput(os.Stderr) })
+	return output
+}
+
+func TestCertificateErrorOfEveryEndpointIsReturned(t *testing.T) {
+	captureLog(t)
+	s := serveTLS(t, tls.RequireAnyClientCert)
+	trusted := s.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs
+	for _, one := range []struct {
+		isTrusted      bool
+		certFile, text string
+	}{
+		{text: "unknown authority"},
+		{isTrusted: true, text: "certificate required"},
+		{isTrusted: true, certFile: filepath.Join(t.TempDir(), "missing.crt"), text: "missing.crt"},
+	} {
+		t.Setenv("CERT_FILE", one.certFile)
+		client, ctx, _ := connect(t, s.URL)
+		if one.isTrusted {
+			client.http.Transport.(*http.Transport).TLSClientConfig.RootCAs = trusted
+		}
+		for name, err := range map[string]error{
+			"Put":           client.Put(ctx, "a", ""),
+			"RunLocked":     client.RunLocked(ctx, "a", longTTL, nil),
+			"FollowLeader":  client.FollowLeader(ctx, "a", nil),
+			"FollowContext": client.FollowContext(ctx, "a", nil, nil),
+		} {
+			if !strings.Contains(fmt.Sprint(err), one.text) || ctx.Err() != nil {
+				t.Errorf("%s returned %v, expected %q at once", name, err, one.text)
+			}
+		}
+	}
+}
+
+func TestCertificateErrorIsLoggedAndRetriedIfAServerWorksOrHasWorked(t *testing.T) {
+	output, untrusted := captureLog(t), serveTLS(t, tls.NoClientCert)
+	client, ctx, _ := connect(t, untrusted.URL, serve(t).URL)
+	expect(t, client.Send(ctx, "GET", "keys/a", "", nil).Status, 204)
+	expect(t, strings.Contains(output.String(), "unknown authority"), true)
+
+	// The certificate is valid for one request, invalid for three attempts, and then valid again.
+	client, ctx, _ = connect(t, untrusted.URL)
+	transport, handshakes := client.http.Transport.(*http.Transport), 0
+	transport.DisableKeepAlives = true
+	transport.TLSClientConfig = untrusted.Client().Transport.(*http.Transport).TLSClientConfig.Clone()
+	transport.TLSClientConfig.VerifyConnection = func(tls.ConnectionState) error {
+		if handshakes++; handshakes > 1 && handshakes < 5 {
+			return &tls.CertificateVerificationError{Err: errors.New("expired")}
+		}
+		return nil
+	}
+	for range 2 {
+		expect(t, client.Send(ctx, "GET", "keys/a", "", nil).Status, 204)
+	}
 }
 
 func TestFollowerReceivesEachLeaderOnce(t *testing.T) {
@@ -355,9 +451,9 @@ func TestClientThatAProgramHasBuiltRenewsWithItsTransport(t *testing.T) {
 
 // A program adds a method for each field and method in the file that release 0.6 did not have.
 func TestProgramCanDeclareEveryNewName(t *testing.T) {
-	released := strings.Fields(`Status ETag Body Code WriteIDTime sent awaitsLogin OK err temporary
+	released := strings.Fields(`Status ETag Body Code WriteIDTime awaitsLogin OK err temporary
 		http endpoints current start startMs accepted readLogin attempt Send sendWithin Write writeWithin ListKeys
-		Register keepKey putExpiring renewKey removeKey RunLocked Follow FollowWithStaleness
+		Register keepKey RunLocked Follow FollowWithStaleness
 		Key Token client held lose renew Delete Value Revision Headers Response Client NewClient _`)
 	source, err := os.ReadFile("conclave.go")
 	expect(t, err, nil)
