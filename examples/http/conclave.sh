@@ -38,11 +38,14 @@ conclave_attempt() {
   status=${body##*|} body=${body%|*}
   case $status:$route:$body in
     501:* | 507:*) return 0 ;;
-    404:locks*'"route-not-found"'*) # During an upgrade, another server may have the route.
+    404:locks*'"route-not-found"'*)
       body='locks and elections need Conclave 0.7 or later; upgrade the servers' status=501
-      conclave_failures=$((${conclave_failures:-0} + 1)) conclave_outdated=$((${conclave_outdated:-0} + 1))
-      [ "$conclave_outdated" -ge "$(conclave_endpoints | wc -w)" ] && conclave_outdated=0
-      return
+      conclave_failures=$((${conclave_failures:-0} + 1))
+      # During an upgrade, another server may have the route. If there is a token, one has had it.
+      case $route in *'&token='*) return 1 ;; esac
+      # A single endpoint gets two attempts, because it may be a load balancer.
+      conclave_outdated=$((${conclave_outdated:-0} + 1))
+      [ "$conclave_outdated" -ge 2 ] && [ "$conclave_outdated" -ge "$(conclave_endpoints | wc -w)" ] || return 1
       ;;
     000:* | 408:* | 429:* | 5??:*)
       conclave_failures=$((${conclave_failures:-0} + 1)) conclave_outdated=0
@@ -105,6 +108,7 @@ conclave_campaign() {
   trap 'conclave_signal=130' INT
   trap 'conclave_signal=143' TERM
   if conclave_acquire; then
+    conclave_route="$conclave_route&token=${conclave_held##*@}"
     # A background command would otherwise read /dev/null.
     { CONCLAVE_LOCK=$conclave_held "$@" <&9 9<&- & } 9<&0
     conclave_job=$!
@@ -163,7 +167,6 @@ conclave_acquire() {
 # Renews the lock while the script and the command are alive. No attempt outlasts the TTL.
 conclave_hold() {
   trap '' TERM # A command that is shutting down still needs its lock.
-  conclave_route="$conclave_route&token=${conclave_held##*@}"
   conclave_most=$conclave_ttl conclave_due=$((conclave_ttl * 2 / 3))
   while kill -0 $$ 2>/dev/null && kill -0 "$conclave_job" 2>/dev/null; do
     conclave_sent=$(date +%s)
@@ -178,11 +181,8 @@ conclave_hold() {
     [ "$conclave_left" -gt 0 ] || break
     if [ "$conclave_left" -le "$conclave_due" ] &&
       conclave_attempt "$conclave_route" -X POST -m $((conclave_left < conclave_timeout ? conclave_left : conclave_timeout)); then
-      case $status in
-        204) conclave_expiry=$((conclave_sent + conclave_granted - 1)) ;;
-        501) ;; # Another server behind this endpoint has granted the lock.
-        *) break ;;
-      esac
+      [ "$status" = 204 ] || break
+      conclave_expiry=$((conclave_sent + conclave_granted - 1))
     fi
     conclave_most=$((conclave_expiry - conclave_sent - 1))
     [ "$(date +%s)" -ge "$conclave_expiry" ] || sleep 1

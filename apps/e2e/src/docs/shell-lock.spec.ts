@@ -21,11 +21,18 @@ let shell: TestProcess;
 let olderUrl: string;
 /** Under `/flaky`, it imitates a newer server that fails once. */
 let flakyRequests = 0;
-const older = createServer(({ url }, response) =>
-  url?.startsWith('/flaky')
-    ? response.writeHead(flakyRequests++ === 0 ? 503 : 200).end('me')
-    : response.writeHead(404).end('{"code":"route-not-found"}'),
-);
+/** Under `/mixed`, it imitates a load balancer whose servers return these statuses. */
+let mixed: { readonly statuses: number[]; readonly methods: string[] };
+const GRANT = { 'Conclave-TTL': 600, 'Conclave-Lock': 'a/id@7' };
+const older = createServer(({ url, method }, response) => {
+  if (url?.startsWith('/flaky'))
+    return response.writeHead(flakyRequests++ === 0 ? 503 : 200).end('me');
+  if (url?.startsWith('/mixed')) {
+    mixed.methods.push(method!);
+    if (mixed.statuses.shift() === 204) return response.writeHead(204, GRANT).end();
+  }
+  return response.writeHead(404).end('{"code":"route-not-found"}');
+});
 
 beforeAll(async () => {
   cluster = await TestCluster.start({ members: 1, gateways: 1 });
@@ -134,6 +141,15 @@ test('an older server is an error, unless another has the route', async () => {
   expect(await start('conclave_leader a', olderUrl).ended).toMatchObject({ code: 2 });
   await start('conclave_lock a echo held', `${olderUrl},${cluster.endpoints}`).ended;
   expect(shell.output).toBe('held\n');
+});
+
+test('behind a load balancer, a lock is acquired and released despite older servers', async () => {
+  mixed = { statuses: [404, 204, 404, 404, 204], methods: [] };
+  await start('conclave_lock a echo held', `${olderUrl}/mixed`).ended;
+  expect({ output: shell.output, methods: mixed.methods }).toEqual({
+    output: 'held\n',
+    methods: ['PUT', 'PUT', 'DELETE', 'DELETE', 'DELETE'],
+  });
 });
 
 test('a failure of the newer server is not a missing route', async () => {
