@@ -74,7 +74,8 @@ async function outlastsTtl(): Promise<void> {
   const clock = `${cluster.members[0]!.clientUrl}/api/keys/clock`;
   await fetch(`${clock}?ttl=11`, { method: 'PUT' });
   await until('a longer TTL has ended', async () => (await admin.kv.get('clock')) === null, 60_000);
-  expect([shell.output.includes('lost'), await tickets()]).toEqual([false, 1]);
+  expect(shell.output).not.toContain('lost');
+  expect(await tickets()).toBe(1);
 }
 
 test('the command waits for the SDK, reads its input, and returns its status', async () => {
@@ -86,7 +87,8 @@ test('the command waits for the SDK, reads its input, and returns its status', a
     expect(shell.output).toBe('');
   });
   expect(await shell.ended).toMatchObject({ code: 7 });
-  expect([shell.output, await tickets()]).toEqual([`input\n${hostname()}:${shell.pid}\n`, 0]);
+  expect(shell.output).toBe(`input\n${hostname()}:${shell.pid}\n`);
+  expect(await tickets()).toBe(0);
   expect(await start(`conclave_leader '${NAME}'`).ended).toMatchObject({ code: 1 });
 });
 
@@ -95,12 +97,14 @@ test('SIGTERM removes a waiter from the queue, and stops a holder', async () => 
     start(HOLD);
     await isQueued();
     await shell.stop('SIGTERM');
-    expect([shell.exit?.code, shell.output, await tickets()]).toEqual([143, '', 1]);
+    expect(shell).toMatchObject({ exit: { code: 143 }, output: '' });
+    expect(await tickets()).toBe(1);
   });
   start(HOLD);
   await isHeld();
   await shell.stop('SIGTERM');
-  expect([shell.exit?.code, await tickets()]).toEqual([143, 0]);
+  expect(shell.exit?.code).toBe(143);
+  expect(await tickets()).toBe(0);
 });
 
 test.each(['deleted', 'not renewed'])('the command is stopped if its lock is %s', async (cause) => {

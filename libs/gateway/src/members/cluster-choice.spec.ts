@@ -179,7 +179,8 @@ describe('a starting gateway', () => {
     startGateway('abc');
     clock.run(11_000);
     start(PRODUCTION, 'bcd');
-    expect([servedDuring(2_000), isUnconfirmed]).toEqual(['staging', true]);
+    expect(servedDuring(2_000)).toBe('staging');
+    expect(isUnconfirmed).toBe(true);
   });
 
   test('counts a served member at an endpoint that its cluster does not list', () => {
@@ -195,7 +196,8 @@ describe('a starting gateway', () => {
   test('does not report a cluster whose other members are only down', () => {
     start(PRODUCTION, 'abc', 'a');
     startGateway('abc');
-    expect([servedDuring(60_000), isUnconfirmed]).toEqual(['production', false]);
+    expect(servedDuring(60_000)).toBe('production');
+    expect(isUnconfirmed).toBe(false);
   });
 
   test('serves only the cluster of its discovery token', () => {

@@ -44,18 +44,21 @@ describe.each(SERVERS)('on a %s', (server) => {
 
   test('one request each acquires, renews and releases a lock', async () => {
     const held = await bench.send(`PUT ${url(A)}`, {}, 'worker-1');
-    expect([held.outcome, held.headers['conclave-ttl']]).toEqual(['204', '30']);
+    expect(held.outcome).toBe('204');
+    expect(held.headers['conclave-ttl']).toBe('30');
     expect(await guardedWrite(held)).toBe('204');
     expect(await bench.send('GET /api/locks/job')).toMatchObject({
       text: 'worker-1',
       headers: { 'conclave-lock': `job/${A}@${tokenOf(held)}` },
     });
     const renewed = await bench.send(`POST ${url(A, `&token=${tokenOf(held)}`)}`);
-    expect([renewed.outcome, tokenOf(renewed)]).toEqual(['204', tokenOf(held)]);
+    expect(renewed.outcome).toBe('204');
+    expect(tokenOf(renewed)).toBe(tokenOf(held));
     expect(await send('PUT', B)).toBe(HELD);
     expect(keys()).toEqual(['job', `job/${A}`]);
     expect([await send('DELETE', A), await send('DELETE', A)]).toEqual(['204', '204']);
-    expect([await send('POST', A), await guardedWrite(held)]).toEqual([LOST, LOST]);
+    expect(await send('POST', A)).toBe(LOST);
+    expect(await guardedWrite(held)).toBe(LOST);
     expect(await bench.outcome('GET /api/locks/job')).toBe('404 key-not-found');
     expect({ keys: keys(), leases: leases() }).toEqual({ keys: [], leases: 0 });
   });
@@ -76,7 +79,8 @@ describe.each(SERVERS)('on a %s', (server) => {
     const third = await waiting(`PUT ${url(C, '&wait=60&ttl=3000')}`);
     await send('DELETE', A);
     const second = await bench.send(`PUT ${url(B, '&wait=60')}`);
-    expect([second.outcome, await guardedWrite(second)]).toEqual(['204', '204']);
+    expect(second.outcome).toBe('204');
+    expect(await guardedWrite(second)).toBe('204');
     await send('DELETE', B);
     const tokens = [first, second, await bench.settle(third.reply)].map(tokenOf);
     expect(tokens).toEqual([tokens[0], tokens[0]! + 1, tokens[0]! + 2]);
@@ -101,7 +105,8 @@ describe.each(SERVERS)('on a %s', (server) => {
     const old = `&token=${tokenOf(await bench.send(`PUT ${url(A)}`))}`;
     await send('DELETE', A);
     await send('PUT', A);
-    expect([await send('POST', A, old), await send('DELETE', A, old)]).toEqual([LOST, '204']);
+    expect(await send('POST', A, old)).toBe(LOST);
+    expect(await send('DELETE', A, old)).toBe('204');
     expect(await send('POST', A)).toBe('204');
   });
 
@@ -128,10 +133,8 @@ describe.each(SERVERS)('on a %s', (server) => {
     const { ID: lease } = cluster.ok(LeaseService.leaseGrant, { TTL: 3_000 });
     const value = encodeUtf8('etcd');
     const { leader } = cluster.ok(ElectionService.campaign, { name: JOB, lease, value });
-    expect([await send('PUT', A), (await bench.send('GET /api/locks/job')).text]).toEqual([
-      HELD,
-      'etcd',
-    ]);
+    expect(await send('PUT', A)).toBe(HELD);
+    expect((await bench.send('GET /api/locks/job')).text).toBe('etcd');
     const { reply } = await waiting(`PUT ${url(A, '&wait=60&ttl=3000')}`);
     cluster.ok(LockService.unlock, { key: leader!.key });
     expect((await bench.settle(reply)).outcome).toBe('204');
@@ -145,12 +148,11 @@ describe.each(SERVERS)('on a %s', (server) => {
   test('it excludes the clients that create only the key of the name', async () => {
     const create = (): Promise<string> =>
       bench.outcome('PUT /api/keys/job?ttl=3000', { 'if-none-match': '*' }, 'earlier');
-    expect([await create(), await send('PUT', A)]).toEqual(['201', HELD]);
+    expect(await create()).toBe('201');
+    expect(await send('PUT', A)).toBe(HELD);
     const { reply } = await waiting(`PUT ${url(A, '&wait=60&ttl=3000')}`);
-    expect([await send('POST', A), (await bench.send('GET /api/locks/job')).text]).toEqual([
-      LOST,
-      'earlier',
-    ]);
+    expect(await send('POST', A)).toBe(LOST);
+    expect((await bench.send('GET /api/locks/job')).text).toBe('earlier');
     await bench.send('DELETE /api/keys/job');
     expect((await bench.settle(reply)).outcome).toBe('204');
     expect(await create()).toBe('412 precondition-failed');
@@ -175,7 +177,8 @@ describe.each(SERVERS)('on a %s', (server) => {
     await send('PUT', C, '&wait=1&ttl=3000');
     expect(listed()).toEqual([`job.queue/${B}`, `job.queue/${C}`]);
     await send('DELETE', A);
-    expect([(await bench.settle(reply)).outcome, listed()]).toEqual(['204', [`job.queue/${C}`]]);
+    expect((await bench.settle(reply)).outcome).toBe('204');
+    expect(listed()).toEqual([`job.queue/${C}`]);
     await send('DELETE', C);
     expect(listed()).toEqual([]);
   });
