@@ -261,7 +261,7 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 		return Response{Body: err.Error()}
 	}
 	defer response.Body.Close()
-	if status := response.StatusCode; status < 400 || status == 404 || status == 412 {
+	if status := response.StatusCode; status < 400 || status == 404 || status == 412 || status == 423 {
 		c.accepted.Store(true)
 	}
 	if stream != nil && response.StatusCode == 200 {

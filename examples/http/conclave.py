@@ -373,8 +373,9 @@ class Client:
                 ) as response:
                     return Response(response.status, response.headers, response.read(), sent)
             except Error as error:
-                if error.status == 304 or error.code in ("key-not-found", "precondition-failed"):
-                    self._was_accepted = True
+                is_result = error.status == 304 or error.code in ("key-not-found", "precondition-failed")
+                self._was_accepted |= is_result or error.code == "lock-held"
+                if is_result:
                     return Response(error.status, {"ETag": None}, b"", sent)
                 if "writeIdTime" in error.fields:
                     self._offset_ms = error.fields["writeIdTime"] - _monotonic_ms()

@@ -153,6 +153,10 @@ conclave_acquire() {
     fi
     case $status:$body in
       204:*)
+        if [ -z "$conclave_granted" ] || [ -z "$conclave_held" ]; then
+          echo "cannot acquire the lock $conclave_name: a proxy has removed the Conclave- headers" >&2
+          break
+        fi
         # The TTL counts from when the request was sent, and includes the wait.
         conclave_expiry=$((conclave_sent + conclave_granted - 1))
         [ -n "$conclave_signal" ] || [ "$(date +%s)" -ge "$conclave_expiry" ] || return 0

@@ -22,14 +22,18 @@ let olderUrl: string;
 /** Under `/flaky`, it imitates a newer server that fails once. */
 let flakyRequests = 0;
 /** Under `/mixed`, it imitates a load balancer whose servers return these statuses. */
-let mixed: { readonly statuses: number[]; readonly methods: string[] };
+let mixed: {
+  readonly statuses: number[];
+  readonly methods: string[];
+  readonly grant?: Record<string, string | number>;
+};
 const GRANT = { 'Conclave-TTL': 600, 'Conclave-Lock': 'a/id@7' };
 const older = createServer(({ url, method }, response) => {
   if (url?.startsWith('/flaky'))
     return response.writeHead(flakyRequests++ === 0 ? 503 : 200).end('me');
   if (url?.startsWith('/mixed')) {
     mixed.methods.push(method!);
-    if (mixed.statuses.shift() === 204) return response.writeHead(204, GRANT).end();
+    if (mixed.statuses.shift() === 204) return response.writeHead(204, mixed.grant ?? GRANT).end();
   }
   return response.writeHead(404).end('{"code":"route-not-found"}');
 });
@@ -154,6 +158,13 @@ test('behind a load balancer, a lock is acquired and released despite older serv
     output: 'held\n',
     methods: ['PUT', 'PUT', 'DELETE', 'DELETE', 'DELETE'],
   });
+});
+
+test.each(Object.entries(GRANT))('a grant with only %s is released', async (name, value) => {
+  mixed = { statuses: [204, 204], methods: [], grant: { [name]: value } };
+  await start('conclave_lock a echo held', `${olderUrl}/mixed`).ended;
+  expect(shell.output).toMatch(/^cannot acquire the lock a: a proxy .*\n$/);
+  expect(mixed.methods).toEqual(['PUT', 'DELETE']);
 });
 
 test('a failure of the newer server is not a missing route', async () => {

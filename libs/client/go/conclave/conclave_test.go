@@ -348,6 +348,17 @@ func TestCertificateErrorIsLoggedAndRetriedIfAServerWorksOrHasWorked(t *testing.
 	}
 }
 
+func TestOnlyAWaiterWhoseLoginHasWorkedOutlastsANewPassword(t *testing.T) {
+	login := filepath.Join(t.TempDir(), "login")
+	expect(t, os.WriteFile(login, []byte("ann:secret"), 0o600), error(nil))
+	t.Setenv("LOGIN_FILE", login)
+	rejected := reject(401, "unauthenticated")
+	client, ctx, _ := connect(t, serve(t, rejected, reject(423, "lock-held"), rejected).URL)
+	for _, expected := range []int{401, 423, 204} {
+		expect(t, client.Send(ctx, "GET", "locks/a", "", nil).Status, expected)
+	}
+}
+
 func TestFollowerReceivesEachLeaderOnce(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	none := reject(404, "key-not-found")

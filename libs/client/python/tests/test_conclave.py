@@ -5,6 +5,7 @@ import json
 import logging
 import os
 import socket
+import tempfile
 import threading
 import unittest
 from contextlib import contextmanager
@@ -138,6 +139,17 @@ class Locks(Case):
         self.assertEqual((methods(first), methods(second)), ("PUT PUT", "PUT PUT DELETE"))
         self.assertEqual(len({one.query["id"] for one in first.requests + second.requests}), 1)
         self.assertEqual([one.query["wait"] for one in first.requests], ["1", "10"])
+
+    def test_only_a_waiter_whose_login_has_worked_outlasts_a_new_password(self):
+        rejected = error(401, "unauthenticated")
+        server = self.serve(rejected, error(423, "lock-held"), rejected, grant())
+        with tempfile.NamedTemporaryFile("w") as login:
+            print("ann:secret", file=login, flush=True)
+            client = conclave.Client({"ENDPOINTS": server.url, "LOGIN_FILE": login.name})
+            with self.assertRaisesRegex(conclave.Error, "401"):
+                client.get("a")
+            with client.lock("a"):
+                self.assertEqual(methods(server), "GET PUT PUT PUT")
 
     def test_a_waiter_that_gives_up_leaves_the_queue(self):
         server = self.serve(error(423, "lock-held"))
