@@ -137,25 +137,27 @@ withHelm(
 
 withHelm('the Job of a revision without TLS fails only if the cluster requires TLS', async () => {
   const bin = mkdtempSync(join(directory, 'bin-'));
-  const script = '#!/bin/sh\n[ "$2" != list ] || exit $LIST_STATUS\n';
+  const script =
+    '#!/bin/sh\n[ "$2" != list ] || { [ -n "$PEER" ] && echo "1, started, m, $PEER, https://m, false"; }\n';
   writeFileSync(join(bin, 'conclavectl'), script, { mode: 0o755 });
   const plain = await render({});
   const both = await render({ tls: { enabled: true, allowPlaintext: true } });
   const secure = await render({ tls: { enabled: true } });
-  const change = (from: Manifest, to: Manifest, LIST_STATUS = '1') => {
+  const change = (from: Manifest, to: Manifest, PEER = '') => {
     const { command, env } = containerOf(jobOf(to, 'scale-down'));
     const { name, key } = env.find((one: Manifest) => one.name === 'REQUIRES_TLS').valueFrom
       .configMapKeyRef;
     const REQUIRES_TLS = from[`ConfigMap/${name}`].data[key] ?? '';
     const PATH = `${bin}:${process.env['PATH']}`;
-    return run(command[0], command.slice(1), { env: { PATH, REQUIRES_TLS, LIST_STATUS } });
+    return run(command[0], command.slice(1), { env: { PATH, REQUIRES_TLS, PEER } });
   };
   expect(await change(secure, plain)).toMatchObject({
     code: 1,
     stderr: expect.stringContaining('TLS cannot be turned off'),
   });
   // After a failed upgrade, the members still respond without TLS.
-  expect(await change(secure, plain, '0')).toMatchObject({ code: 0 });
+  expect(await change(secure, plain, 'http://m')).toMatchObject({ code: 0 });
+  expect(await change(secure, plain, 'https://m')).toMatchObject({ code: 1 });
   expect(await change(secure, both)).toMatchObject({ code: 0 });
   expect(await change(both, plain)).toMatchObject({ code: 0 });
   expect(await change(plain, plain)).toMatchObject({ code: 0 });
