@@ -248,6 +248,15 @@ describe('after data without an epoch has displaced the served timeline', () => 
     expect(served.awaits('http://m1')).toBe(false);
   });
 
+  test.each([
+    ['no epoch', STRANGER, 2 * HOUR_MS],
+    ['an epoch', FINALIZED, HOUR_MS - 1],
+  ])('that timeline returns long after, if data with %s has stopped', (_name, frame, ms) => {
+    for (const nowMs of [30_000, 30_000 + ms]) served.check(2, frame, nowMs, 42n);
+    served.linkClosed(2);
+    expect(served.check(1, report([7, 8], 25), 30_000 + ms, 41n)).toBe('changed');
+  });
+
   test('a brief return does not displace data that has an epoch and a leader', () => {
     served.check(2, FINALIZED, 20_100, 42n);
     expect(served.check(1, report([7, 8], 25), 20_200, 41n)).toBe('other');
