@@ -2,6 +2,7 @@
 import {
   EXPIRE_TIMELINE,
   LIST_BACKUPS,
+  RESTORE_LATEST,
   VERIFY_BACKUP,
   VERIFY_LATEST,
   changeFlags,
@@ -101,16 +102,20 @@ export function latestBackup({
 
 export function checkBackups(facts: ClusterFacts): readonly Finding[] {
   const backup = continuousBackup(facts.members);
-  const restores = [...checkRestores(facts.members), ...checkEmptyStart(facts, backup)];
+  const isForeign = backup?.state === 'refused' && checkKeys(facts.members).length === 0;
+  const emptyStart = checkEmptyStart(facts, isForeign);
+  const needsRestore = isForeign && emptyStart.length > 0;
+  const restores = [...checkRestores(facts.members), ...emptyStart];
   if (backup === null) return [...restores, ...checkFullBackups(facts)];
   return [
     ...restores,
     ...checkKeys(facts.members),
-    ...checkUploads(backup),
+    ...checkUploads(backup, needsRestore),
     ...checkConfiguration(facts.members),
     ...checkSharedStore(facts.members),
     ...checkMissingRanges(backup),
-    ...checkLosses(backup),
+    // The cluster's own objects seem lost when the volume is mounted over them.
+    ...(needsRestore ? [] : checkLosses(backup)),
     ...checkVerification(backup, facts.nowMs),
     ...checkTimelines(facts.members),
   ];
@@ -137,13 +142,9 @@ function checkRestores(members: readonly MemberFacts[]): readonly Finding[] {
  * A first start looks the same as a start without the backup's volume, so the note lasts only a day. If that
  * volume returns, the cluster finds a backup that is not its own.
  */
-function checkEmptyStart(
-  { members, nowMs }: ClusterFacts,
-  backup: ContinuousBackup | null,
-): readonly Finding[] {
+function checkEmptyStart({ members, nowMs }: ClusterFacts, isForeign: boolean): readonly Finding[] {
   const name = 'conclave_server_started_empty_timestamp_seconds';
   const startedS = Math.max(0, ...members.map(({ metrics }) => metrics?.value(name) ?? 0));
-  const isForeign = backup?.state === 'refused' && checkKeys(members).length === 0;
   if (startedS === 0 || (!isForeign && nowMs / 1_000 - startedS > DAY_S)) return [];
   const what = `the cluster started empty ${ageText(startedS * 1_000, nowMs)} ago, because it found no backup`;
   return [
@@ -152,7 +153,7 @@ function checkEmptyStart(
       code: 'started-empty',
       what: isForeign ? `${what}; --backup-url now has the backup of another cluster` : what,
       why: 'that is expected of a new cluster, but a volume that is not mounted, or a wrong path or prefix, looks the same',
-      cure: advice`if the cluster had data before, stop its clients, mount the volume or correct the URL, and restore the backup. To find its points: ${LIST_BACKUPS}`,
+      cure: advice`if the cluster had data before, stop its clients, mount the volume or correct the URL, and check the backup: ${LIST_BACKUPS}. To restore it, which discards the writes since the empty start, ${RESTORE_LATEST}`,
     },
   ];
 }
@@ -171,12 +172,17 @@ function checkKeys(members: readonly MemberFacts[]): readonly Finding[] {
   ];
 }
 
-function checkUploads({ state, lagSeconds }: ContinuousBackup): readonly Finding[] {
+function checkUploads(
+  { state, lagSeconds }: ContinuousBackup,
+  needsRestore: boolean,
+): readonly Finding[] {
   const warning = { level: 'warning', why: DATA_AT_RISK } as const;
   const lag = `${plural(Math.round(lagSeconds), 'second')} behind`;
   if (state === 'refused') {
     const what = 'continuous backup is stopped: this cluster cannot use the backup at its URL';
-    const cure = `the leader's log has the reason; unless the cluster should have been restored from that backup, set --backup-url to an empty location, or correct --backup-key-file`;
+    const cure = needsRestore
+      ? 'if the cluster had data before, keep that backup and --backup-url, and restore it as started-empty describes. Only if the cluster is new, set --backup-url to an empty location'
+      : `the leader's log has the reason; unless the cluster should have been restored from that backup, set --backup-url to an empty location, or correct --backup-key-file`;
     return [{ ...warning, code: 'backup-failing', what, cure }];
   }
   if (state === 'failing') {

@@ -60,6 +60,7 @@ import {
   isLatestPoint,
   isRestoredFrom,
   openFileSource,
+  readArchiveId,
   stageBackup,
 } from './stage-backup.js';
 import { type MemberSurvey, findSavedData, otherMembers, surveyMember } from './survey-member.js';
@@ -258,8 +259,9 @@ class Recovery {
   async prepareRestore(source: BackupSource, scratch: string): Promise<number> {
     const { revisionGap } = this.#options;
     const isLatest = isLatestPoint(source);
+    const archiveId = isLatest ? await readArchiveId(source) : undefined;
     // Reading a large backup takes long, so this is checked first.
-    const early = this.#assess({ isLatest, point: null, isRepeated: false });
+    const early = this.#assess({ isLatest, archiveId, point: null, isRepeated: false });
     if (this.#unaccepted(early).some(({ isNeedless }) => isNeedless))
       return this.#review(early, '') ?? 0;
     const file = path.join(scratch, 'staged.backup');
@@ -273,6 +275,7 @@ class Recovery {
     const label = `the backup of revision ${point.revision} (${fingerprint}${gap})`;
     const assessment = this.#assess({
       isLatest,
+      archiveId,
       point,
       isRepeated: isRestoredFrom(source, label, this.#found.createdWith),
       members: this.#config.autoJoin === null ? this.#found.configured : undefined,

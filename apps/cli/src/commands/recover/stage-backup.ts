@@ -138,6 +138,15 @@ export async function stageBackup(
   });
 }
 
+/** Returns the ID of a continuous backup. If it is unreadable, `stageBackup` reports the reason. */
+export async function readArchiveId(source: BackupSource): Promise<bigint | undefined> {
+  if (source.type === 'file') return undefined;
+  const read = (signal: AbortSignal): Promise<bigint> =>
+    withArchive({ ...source.archive, signal }, async ({ id }) => id);
+  const late = (): Error => new Error('the request timed out');
+  return within(ARCHIVE_TIMEOUT_MS, read, late).catch(() => undefined);
+}
+
 /** Returns the highest revision in the member's own continuous backup, or 0. */
 export async function highestArchivedRevision(
   { backupUrl: url, backupKeyFile }: MemberConfig,

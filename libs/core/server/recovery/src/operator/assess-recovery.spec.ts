@@ -141,6 +141,37 @@ test.each<Case>([
   expect(risksOf('restore', own, others)).toEqual(expected);
 });
 
+describe('a restore of the latest point beside a cluster with a quorum', () => {
+  function objection(ids: (bigint | undefined)[], archiveId: bigint | undefined) {
+    const survey = surveyOf(ids.map((id, i) => led(i + 2, 13, { archiveId: id })));
+    const source = { isLatest: true, archiveId, point: null, isRepeated: false };
+    const self = { name: 'm1', peerURLs: [], own: stopped(13) };
+    return assessRecovery({ action: 'restore', survey, source, ...self }).objections[0];
+  }
+
+  test.each([
+    { cluster: 'has another backup', ids: [1n, 1n] },
+    { cluster: 'has never had a backup', ids: [0n, 0n] },
+  ])('is refused if the cluster $cluster', ({ ids }) => {
+    expect(objection(ids, 2n)).toEqual({
+      risk: 'live-quorum',
+      text: expect.stringMatching(/not restored from it.* stop all members.*--accept lost-writes/),
+    });
+  });
+
+  test.each([
+    { reason: 'the cluster has the ID of the backup', ids: [2n, 2n], archiveId: 2n },
+    { reason: 'only a lagging member lacks that ID', ids: [0n, 2n], archiveId: 2n },
+    { reason: 'the members report no ID', ids: [undefined, undefined], archiveId: 2n },
+    { reason: 'the backup is unreadable', ids: [1n, 1n], archiveId: undefined },
+  ])('is needless, and claims no comparison, if $reason', ({ ids, archiveId }) => {
+    expect(objection(ids, archiveId)).toMatchObject({
+      isNeedless: true,
+      text: expect.stringContaining('was not compared'),
+    });
+  });
+});
+
 test('an earlier point needs the acceptance of every later copy', () => {
   const earlier = { isLatest: false, point: { ...archiveAt(99), revision: 5 } };
   expect(risksOf('restore', 'empty', [], earlier)).toEqual([]);

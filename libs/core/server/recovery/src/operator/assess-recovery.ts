@@ -39,6 +39,8 @@ export interface RestoreSource {
   readonly isLatest: boolean;
   /** Null until the backup has been read. An etcd snapshot has the cluster ID 0 and no log position. */
   readonly point: ArchiveCopy | null;
+  /** For the latest point: the ID of the continuous backup, which is read first. Absent if it is unreadable. */
+  readonly archiveId?: bigint | undefined;
   /** Whether the member's cluster was restored from this point. */
   readonly isRepeated: boolean;
   /** The configured members. Absent with automatic joining, whose members compare their lists. */
@@ -245,6 +247,28 @@ function incomparable(name: string): string {
   return `unknown, because the logs cannot be compared; any writes of ${name} that were not in the backup or the survivor from which the running cluster started`;
 }
 
+/**
+ * A restore starts a new log, so log positions do not show whether a running cluster has the data of a backup.
+ * Every state in a continuous backup has the backup's ID, and a restore retains it. A cluster that has
+ * another ID, or none yet, therefore does not descend from that backup.
+ */
+function restoreBesideLeader(led: readonly MemberCopy[], { running, source }: View): Objection {
+  const risk = 'live-quorum';
+  const id = source?.archiveId;
+  const steps =
+    'stop all members, run the same `recover restore` with `--accept lost-writes` on each, and start them';
+  if (id !== undefined && led.every(({ archiveId = id }) => archiveId !== id)) {
+    const text = `the running cluster did not write this backup, and was not restored from it. To replace its data with the backup, ${steps}`;
+    return { risk, text };
+  }
+  if (source?.isLatest && led.some((one) => isServing(one, running))) {
+    const text = `the cluster has a quorum. Its data was not compared with the backup; if data is missing, ${steps}`;
+    return { risk, text, isNeedless: true };
+  }
+  const text = `a leader is reported by ${labelsOf(led)}; stop all members first. If they were already restored, run \`conclavectl recover rejoin\` instead`;
+  return { risk, text };
+}
+
 function assessRestore(view: View): Assessment {
   const { situation, running, source, peerURLs, name } = view;
   const { isLatest = false, point = null, isRepeated = false } = source ?? {};
@@ -262,13 +286,7 @@ function assessRestore(view: View): Assessment {
     const text = `the data of ${name} was already restored from this point, and restoring it again discards all writes since then`;
     objections.push({ risk: 'needless', text, isNeedless: true });
   }
-  if (led.length > 0) {
-    const isNeedless = isLatest && led.some((one) => isServing(one, running));
-    const text = isNeedless
-      ? 'the cluster has a quorum, so it has at least the data of its backup'
-      : `a leader is reported by ${labelsOf(led)}; stop all members first. If they were already restored, run \`conclavectl recover rejoin\` instead`;
-    objections.push({ risk: 'live-quorum', text, isNeedless });
-  }
+  if (led.length > 0) objections.push(restoreBesideLeader(led, view));
   if (point === null) return { objections, loses: [] };
   for (const one of otherCluster('the backup', point.clusterId, situation.copies[0]?.clusterId)) {
     const text = `${one.text}; with discovery, that is expected for a backup from before an earlier restore`;
