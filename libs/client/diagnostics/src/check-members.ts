@@ -86,7 +86,9 @@ function checkReachability(
   const { member, faults } = one;
   const id = hexId(member.ID);
   if (one.url !== null) {
-    if (faults.length === 0) return [];
+    // A member opens its client port only once it has had a leader, but a gateway reaches it before that.
+    const mayBeStarting = one.status?.leader === 0n && faults.length === member.clientURLs.length;
+    if (faults.length === 0 || mayBeStarting) return [];
     return [
       {
         level: 'warning',

@@ -41,7 +41,9 @@ async function notesFor(endpoints: string[], peerURLs: string[]): Promise<readon
 test('--peer-urls is suggested only if it is not set, and a rejection has its reason', async () => {
   const client = await serve(200, WITHHELD);
   const peer = await serve(403, 'not allowed\n');
-  expect(await notesFor([client], [])).toEqual([expect.stringMatching(/add --peer-urls$/)]);
+  expect(await notesFor([client], [])).toEqual([
+    expect.stringMatching(/add --peer-urls .*--peer-key\)$/),
+  ]);
   expect(await notesFor([client], [peer])).toEqual([
     expect.stringContaining('check that --peer-urls lists every running member'),
     `${peer} rejected the request: not allowed`,
@@ -50,7 +52,7 @@ test('--peer-urls is suggested only if it is not set, and a rejection has its re
 
 test('a note does not refer to placeholders, because the plan may have none', async () => {
   const [note] = await notesFor([await serve(200, WITHHELD)], []);
-  expect(note).toMatch(/addresses and directories; to include them, add --peer-urls$/);
+  expect(note).toMatch(/addresses and directories; to include them, add --peer-urls URLS/);
 });
 
 test('a refused connection gets no TLS advice', async () => {

@@ -75,7 +75,7 @@ export async function findCopies(
   if (isWithheld()) {
     const action =
       sources.peerURLs.length === 0
-        ? 'add --peer-urls'
+        ? 'add --peer-urls URLS (with TLS, also --peer-cert and --peer-key)'
         : 'check that --peer-urls lists every running member, and that each one responds';
     notes.push(
       `with authentication, only peer ports report the members' addresses and directories; to include them, ${action}`,

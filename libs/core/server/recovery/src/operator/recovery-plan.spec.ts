@@ -113,6 +113,22 @@ test('nothing that discards data is recommended while a source could not be comp
   expect(found.choices[1]?.loses).toContain('any later writes in m2, which could not be compared');
 });
 
+test('a copy that could not be checked is not reported as damaged', () => {
+  const notes = (more: Partial<Survey>) =>
+    planRecovery({ ...surveyOf([]), ...more }, false, false)?.notes;
+  const damage = { type: 'damaged', part: 'state', message: '' } as const;
+  const copies = [copyOf(2, 20, { type: 'directory', damage })];
+  const compare = expect.stringMatching(
+    /^cannot compare m1 .*--peer-urls.*--peer-cert.*--peer-key/,
+  );
+  expect(notes({ uncompared: ['m1'] })).toEqual([compare]);
+  expect(notes({ uncompared: ['m1'], copies })).toEqual([compare]);
+  expect(notes({ unreadable: ['m1'], copies })).toEqual([
+    expect.stringMatching(/^m1 could not be checked, and may be intact/),
+  ]);
+  expect(notes({ copies })).toEqual([expect.stringMatching(/^no intact state was found/)]);
+});
+
 test('the data of the survivor stays in place if it was found twice', () => {
   const withheld = copyOf(1, 20, { dataDir: '' });
   const { choices } = plan(withheld, copyOf(1, 20, { type: 'directory' }));

@@ -66,7 +66,7 @@ export function planRecovery(
   }
   if (!hasQuorum && survey.uncompared.length > 0) {
     notes.push(
-      `cannot compare ${listOf(survey.uncompared)} over the network; use --data-dir on its host`,
+      `cannot compare ${listOf(survey.uncompared)} over the network; add --peer-urls URLS (with TLS, also --peer-cert and --peer-key), or use --data-dir on its host`,
     );
   }
   for (const { label, lastIndex } of survey.copies) {
@@ -85,7 +85,7 @@ export function planRecovery(
   if (serving !== undefined && forked.length > 0) choices = forkChoices(situation, serving, forked);
   // Every choice would undo the restore.
   else if (survey.restoring?.length) notes.push(finishRestore(survey.restoring));
-  else if (!hasQuorum) choices = outageChoices(situation, notes);
+  else if (!hasQuorum) choices = outageChoices(situation, survey, notes);
   const hasStoredCopy = copies.some(({ type }) => type !== 'running');
   if (choices.length + notes.length === 0 && !hasStoredCopy) return null;
   if (newestCopy(copies) === undefined && copies.length > 0) {
@@ -136,7 +136,20 @@ function detailOf(copy: Copy, { members }: Situation): string {
   return `data directory of ${member === undefined ? `former member ${hexId(copy.memberId)}` : nameOf(member)}`;
 }
 
-function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] {
+function restoreNotes({ copies }: Situation, { uncompared, unreadable }: Survey): string[] {
+  // An uncompared member is running, so it has opened its state.
+  if (uncompared.length > 0 || copies.some((one) => damagedPart(one) !== 'state')) return [];
+  const restore = 'run `conclavectl recover restore` with a backup on every member';
+  if (unreadable.length > 0) {
+    return [
+      `${listOf(unreadable)} could not be checked, and may be intact; only if the data of every member is lost or damaged, ${restore}`,
+    ];
+  }
+  if (copies.length === 0) return [];
+  return [`no intact state was found; if no other member has one, ${restore}`];
+}
+
+function outageChoices(situation: Situation, survey: Survey, notes: string[]): RecoveryChoice[] {
   const { copies, voters, stopped, unusable, unknown } = situation;
   const leaderless = copies.filter(isMemberCopy).filter(({ hasLeader }) => !hasLeader);
   // The members that seem lost may only be unreachable.
@@ -144,11 +157,7 @@ function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] 
   const isComparable = unknown.length === 0 && copies.every((one) => damagedPart(one) !== 'log');
   const complete = isComparable ? newestCopy(copies) : undefined;
   const newest = complete && damagedPart(complete) !== 'state' ? complete : undefined;
-  if (copies.length + unknown.length > 0 && copies.every((one) => damagedPart(one) === 'state')) {
-    notes.push(
-      'no intact state was found; if no other member has one, run `conclavectl recover restore` with a backup on every member',
-    );
-  }
+  notes.push(...restoreNotes(situation, survey));
   // Equal copies are one choice.
   const distinct = copies.filter((copy, i) =>
     copies.slice(0, i).every((newer) => newestFirst(copy, newer) !== 0 || areForked(copy, newer)),
