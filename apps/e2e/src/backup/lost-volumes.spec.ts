@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@conclave/sdk';
 import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
-import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { type MemberSlot, TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { archived } from '../testing/cluster/continuous-backup.js';
 import { runApp, until } from '../testing/process.js';
 
@@ -166,6 +166,33 @@ test.each([[AUTO_JOIN], [[]]])(
     expect(member.process.output).toContain('absent or not writable');
   },
 );
+
+test('after an empty start, a restore is refused until the member stops, and can then be repeated', async () => {
+  const [location, aside] = [join(archive, 'prod'), join(archive, 'aside')];
+  const flags = [...AUTO_JOIN, '--backup-url', `file://${location}`];
+  cluster = await TestCluster.start({ members: 1, flags });
+  const [member] = cluster.members as [MemberSlot];
+  const restore = (...args: string[]): ReturnType<typeof runApp> =>
+    runApp('cli', ['recover', 'restore', ...args, '--', ...memberAddressFlags(member), ...flags]);
+  await putAndArchive('key');
+  await wipe(member);
+  fs.renameSync(location, aside);
+  await restart();
+  await cluster.ready(WAIT_MS);
+  await putAndArchive('other');
+  fs.renameSync(location, join(archive, 'empty'));
+  fs.renameSync(aside, location);
+  const stderr = expect.stringContaining('was not restored from it');
+  expect(await restore()).toMatchObject({ code: 1, stderr });
+
+  await member.process.stop('SIGTERM');
+  expect(await restore('--accept', 'lost-writes')).toMatchObject({ code: 0 });
+  await restart();
+  await cluster.ready(WAIT_MS);
+  expect(await has('key')).toBe(true);
+  const stdout = expect.stringContaining('nothing to do');
+  expect(await restore()).toMatchObject({ code: 0, stdout });
+});
 
 test('a restart just after a restore drill starts no recovery', async () => {
   cluster = await TestCluster.start({ members: 1, flags: ['--backup-url', url] });

@@ -28,7 +28,7 @@ export function forkFinding(names: readonly string[]): Finding {
     code: 'forked',
     what: `${side} ${names.length === 1 ? 'has' : 'have'} forked from the other members`,
     why: 'each side may have acknowledged writes that the other lacks, and the two cannot be merged',
-    cure: advice`do not delete any data directory. Either keep the other members' timeline and save the data of ${side} first, or continue from ${side} and save the other members' data first; for what each choice loses and its commands, run: ${runDoctor()} (with --peer-urls for members that it does not find)`,
+    cure: advice`do not delete any data directory. Either keep the other members' timeline and save the data of ${side} first, or continue from ${side} and save the other members' data first. The report of ${runDoctor()} ends with the losses and commands of each choice, if it reaches both sides; otherwise, add --peer-urls URLS (with TLS, also --peer-cert and --peer-key)`,
   };
 }
 

@@ -57,6 +57,7 @@ test.each<Case>([
 test.each<[string, MemberCopy, Copy[], string]>([
   ['beside a forced survivor', stopped(20), [led(2, 30, FORCED)], 'recover rejoin` instead'],
   ['on a leader without a quorum', led(1), [], '; stop all members first'],
+  ['beside a newer backup', stopped(19), [archiveAt(20)], 'recover restore` on each instead'],
 ])('the advice for continue %s', (_name, own, others, advice) => {
   const survey = surveyOf([own, ...others]);
   const { objections } = assessRecovery({
@@ -67,6 +68,15 @@ test.each<[string, MemberCopy, Copy[], string]>([
     peerURLs: [],
   });
   expect(objections[0]?.text).toContain(advice);
+});
+
+test('continue advises no restore if only another member is newer', () => {
+  const own = stopped(19);
+  const survey = surveyOf([own, copyOf(2, 20, { type: 'directory' }), archiveAt(19)]);
+  const context = { survey, own, name: 'm1', peerURLs: [] };
+  expect(assessRecovery({ action: 'continue', ...context }).objections).toEqual([
+    { risk: 'lost-writes', text: expect.stringMatching(/see m2$/) },
+  ]);
 });
 
 test('continue warns that a member which does not respond may have continued', () => {

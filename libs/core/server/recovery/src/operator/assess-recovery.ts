@@ -125,9 +125,11 @@ function labelsOf(copies: readonly Copy[]): string {
   return listOf(copies.map(({ label }) => label));
 }
 
-function lostWrites(holders: readonly Copy[], text: string): Objection[] {
+function lostWrites(holders: readonly Copy[], text: string, advice = ''): Objection[] {
   if (holders.length === 0) return [];
-  return [{ risk: 'lost-writes', text: `committed writes ${text}: see ${labelsOf(holders)}` }];
+  return [
+    { risk: 'lost-writes', text: `committed writes ${text}: see ${labelsOf(holders)}${advice}` },
+  ];
 }
 
 function otherCluster(what: string, id: bigint, expected: bigint | undefined): Objection[] {
@@ -138,9 +140,14 @@ function otherCluster(what: string, id: bigint, expected: bigint | undefined): O
 
 function assessContinue(view: View, own: MemberCopy): Assessment {
   const { situation, running, others, name } = view;
+  const ahead = copiesAhead(own, situation.copies);
+  const isInBackup = ahead.some(({ type }) => type === 'archive');
+  const restore = isInBackup
+    ? '. To keep the writes in the backup, stop all members, and run `conclavectl recover restore` on each instead'
+    : '';
   const objections = [
     ...otherCluster(`the data of ${name}`, own.clusterId, situation.copies[0]?.clusterId),
-    ...lostWrites(copiesAhead(own, situation.copies), `are missing from the data of ${name}`),
+    ...lostWrites(ahead, `are missing from the data of ${name}`, restore),
   ];
   if (own.damage?.part === 'log') {
     const text = `the WAL of ${name} is damaged or missing, so any writes after index ${own.lastIndex} are lost; if its volume is not mounted, mount it instead`;

@@ -185,6 +185,13 @@ test('a short log without epochs is a fork if a member has found one', () => {
   expect(codes(copyOf(1, 30, { hasLeader: true, forkedPeers: [3n] }), short)).toEqual(['forked']);
 });
 
+test('a restart has a warning if the other side of a fork was not found', () => {
+  const warning = (forkedPeers: bigint[]) =>
+    plan(copyOf(1, 20, { forkedPeers })).choices[0]?.warning;
+  expect(warning([9n])).toMatch(/^m1 reports a fork.*--peer-urls/);
+  expect(warning([])).toBeUndefined();
+});
+
 test('entries that may be acknowledged are reported before a start overwrites them', () => {
   const epochs = [FIRST, { index: 16, term: 3, id: 12 }];
   const notesWith = (lastIndex: number) =>

@@ -190,12 +190,22 @@ function outageChoices(situation: Situation, survey: Survey, notes: string[]): R
     title: restartTitle(situation, canRestart),
     isRecommended: true,
     loses: [],
+    ...unseenFork(situation),
     steps: restartSteps(situation),
   };
   return [
     restart,
     ...distinct.map((copy) => continueFrom(copy, situation, copy === newest && !canRestart)),
   ];
+}
+
+/** A member that seems stopped may run on its data from before a recovery. */
+function unseenFork({ copies }: Situation): Pick<RecoveryChoice, 'warning'> {
+  const reporting = copies.filter(isMemberCopy).find(({ forkedPeers }) => forkedPeers?.length);
+  if (reporting === undefined) return {};
+  return {
+    warning: `${reporting.label} reports a fork, so these members may be running on other data, and a restart on that data does not help. To compare it, add --peer-urls URLS (with TLS, also --peer-cert and --peer-key)`,
+  };
 }
 
 function restartTitle({ stopped, unusable, empty }: Situation, canRestart: boolean): string {
