@@ -78,6 +78,11 @@ function whyUnreachable({ faults }: MemberFacts): string {
   return faults.join('; ') || 'no client URL is advertised';
 }
 
+/** A member opens its client port only once it has had a leader, but a gateway reaches it before that. */
+function mayBeStarting({ member, status, faults }: MemberFacts): boolean {
+  return status?.leader === 0n && faults.length === member.clientURLs.length;
+}
+
 function checkReachability(
   one: MemberFacts,
   all: readonly MemberFacts[],
@@ -86,9 +91,7 @@ function checkReachability(
   const { member, faults } = one;
   const id = hexId(member.ID);
   if (one.url !== null) {
-    // A member opens its client port only once it has had a leader, but a gateway reaches it before that.
-    const mayBeStarting = one.status?.leader === 0n && faults.length === member.clientURLs.length;
-    if (faults.length === 0 || mayBeStarting) return [];
+    if (faults.length === 0 || mayBeStarting(one)) return [];
     return [
       {
         level: 'warning',

@@ -39,7 +39,7 @@ export interface RestoreSource {
   readonly isLatest: boolean;
   /** Null until the backup has been read. An etcd snapshot has the cluster ID 0 and no log position. */
   readonly point: ArchiveCopy | null;
-  /** For the latest point: the ID of the continuous backup, which is read first. Absent if it is unreadable. */
+  /** For the latest point: the ID of the continuous backup. Absent if it is unreadable. */
   readonly archiveId?: bigint | undefined;
   /** Whether the member's cluster was restored from this point. */
   readonly isRepeated: boolean;
@@ -255,7 +255,7 @@ function incomparable(name: string): string {
 }
 
 /**
- * A restore starts a new log, so log positions do not show whether a running cluster has the data of a backup.
+ * A restore starts a new log, so log positions do not show whether a cluster has the data of a backup.
  * Every state in a continuous backup has the backup's ID, and a restore retains it. A cluster that has
  * another ID, or none yet, therefore does not descend from that backup.
  */
