@@ -1,4 +1,10 @@
-import { type ClientCall, Status, type StatusCode } from '@conclave/base';
+import {
+  type ClientCall,
+  type ClientCallEvents,
+  EMPTY_BYTES,
+  Status,
+  type StatusCode,
+} from '@conclave/base';
 import { GrpcChannel } from '@conclave/grpc-client';
 import { ReconnectMonitor } from '../connection/reconnect-monitor.js';
 import { connectionHints, hintFor } from './connection-hints.js';
@@ -29,14 +35,31 @@ test("a server's report of its own TLS problem gets no hint", async () => {
   expect(await hintFor({ ...failure, message, isFromServer: true })).toBeNull();
 });
 
-function call(url: string, code: StatusCode, message = ''): void {
+/** Opens a call, and returns the events with which the server would respond. */
+function openCall(url: string): ClientCallEvents {
   const open = jest.spyOn(GrpcChannel.prototype, 'open').mockReturnValue({} as ClientCall);
   const events = { message: jest.fn(), drained: jest.fn(), ended: jest.fn() };
   const monitor = new ReconnectMonitor(1, jest.fn());
   new ObservedChannel(url, {}, {}, monitor).open('/a/b', new Map(), null, events);
-  open.mock.calls[0]?.[3].ended(code, message, 'unsent');
+  const observed = open.mock.calls[0]?.[3] as ClientCallEvents;
   open.mockRestore();
+  return observed;
 }
+
+function call(url: string, code: StatusCode, message = ''): void {
+  openCall(url).ended(code, message, 'unsent');
+}
+
+test('a failure gets no hint once a stream has received a message from that endpoint', async () => {
+  call(failure.url, Status.UNAVAILABLE, 'etcdserver: no leader');
+  openCall('https://127.0.0.1:2').message(EMPTY_BYTES);
+  expect(await connectionHints()).toEqual([expect.stringContaining('has no leader')]);
+  const stream = openCall(failure.url);
+  stream.message(EMPTY_BYTES);
+  expect(await connectionHints()).toEqual([]);
+  stream.ended(Status.UNAVAILABLE, 'etcdserver: no leader');
+  expect(await connectionHints()).toEqual([expect.stringContaining('has no leader')]);
+});
 
 test('doctor does not suggest itself', async () => {
   call(failure.url, Status.UNAVAILABLE, 'etcdserver: no leader');

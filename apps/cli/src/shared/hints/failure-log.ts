@@ -27,7 +27,7 @@ export interface CallFailure extends HintContext {
   readonly reconnect?: () => GrpcChannel;
 }
 
-/** By endpoint URL, for the endpoints whose most recent call failed. */
+/** By endpoint URL, for the endpoints that have not responded since a call failed. */
 const lastFailures = new Map<string, CallFailure>();
 /** The TLS endpoints at which a call has succeeded, with the prefix of their flags. */
 const verified = new Map<string, string | undefined>();

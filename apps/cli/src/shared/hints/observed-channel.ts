@@ -30,6 +30,8 @@ export class ObservedChannel extends GrpcChannel {
     const { url } = this;
     return super.open(method, metadata, timeoutMs, {
       message: (bytes) => {
+        // A stream may never end with OK.
+        recordSuccess(url, this.#context);
         this.#monitor.responded();
         events.message(bytes);
       },
