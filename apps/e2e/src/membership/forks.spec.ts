@@ -142,6 +142,9 @@ test('doctor reports a gateway that ignores a cluster whose disks were all rever
   await put([member], 'second');
   await until('the finding', async () => (await doctor()).includes('critical gateway-forked'));
   expect(await doctor()).toMatch(/version [^,]+, ignores m1$/m);
+  expect((await conclavectl(gateway, ['doctor'])).stdout).toMatch(
+    /critical no-answer: .* is a running gateway, but has no usable member/,
+  );
 
   await stop([member]);
   renameSync(`${member.dataDir}.new`, `${member.dataDir}.old`);

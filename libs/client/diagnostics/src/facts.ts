@@ -61,7 +61,7 @@ export interface SilentEndpoint {
   /** The error, for display only. */
   readonly fault: string;
   /** Absent if the cause is unknown. */
-  readonly cause?: 'certificate-revoked';
+  readonly cause?: 'certificate-revoked' | 'no-usable-member';
 }
 
 /** What is known if no endpoint returned its status. */

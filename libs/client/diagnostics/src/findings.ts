@@ -63,15 +63,6 @@ function renderFinding(finding: Finding, service: ServiceCommands): Diagnosis {
     : { ...rendered, commands: recoverCommands(service, rejoins, args) };
 }
 
-const ENDPOINT_ADVICE = {
-  why: 'clients that use this endpoint cannot connect',
-  cure: 'set --endpoints or ETCDCTL_ENDPOINTS to the client URL of a running member or gateway',
-};
-const REVOKED_ADVICE = {
-  why: 'the server is running, but this client certificate is revoked',
-  cure: 'issue a new certificate for this user, or set --cert and --key to a valid one',
-};
-
 function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): readonly Finding[] {
   const silent = facts.silent.filter(({ url }) => !isMemberUrl(url, facts));
   if (!('members' in facts)) {
@@ -101,18 +92,40 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
 }
 
 function silentEndpoint({ url, fault, cause }: SilentEndpoint): Finding {
-  return {
-    level: 'warning',
-    code: 'silent-endpoint',
-    what: `endpoint ${url} is unreachable: ${fault}`,
-    ...(cause === 'certificate-revoked' ? REVOKED_ADVICE : ENDPOINT_ADVICE),
-  };
+  const finding = { level: 'warning', code: 'silent-endpoint' } as const;
+  switch (cause) {
+    case 'certificate-revoked':
+      return {
+        ...finding,
+        what: `endpoint ${url} rejects this client: ${fault}`,
+        why: 'the server is running, but this client certificate is revoked',
+        cure: 'issue a new certificate for this user, or set --cert and --key to a valid one',
+      };
+    case 'no-usable-member':
+      return {
+        ...finding,
+        what: `endpoint ${url} is a running gateway, but has no usable member`,
+        why: 'requests through it fail, because the members are down or unreachable from it, or because it ignores them',
+        cure: "read the gateway's log, which shows why it does not use the members",
+      };
+    default:
+      return {
+        ...finding,
+        what: `endpoint ${url} is unreachable: ${fault}`,
+        why: 'clients that use this endpoint cannot connect',
+        cure: 'set --endpoints or ETCDCTL_ENDPOINTS to the client URL of a running member or gateway',
+      };
+  }
 }
 
 function noAnswer(silent: SilentEndpoint, { hasPeerUrls, hasDataDirs }: EndpointFacts): Finding {
   const critical: Finding = { ...silentEndpoint(silent), level: 'trouble', code: 'no-answer' };
   if (silent.cause === 'certificate-revoked') return critical;
   const next = hasPeerUrls ? '' : advice`, or try: ${runDoctor('--peer-urls URLS')}`;
+  if (silent.cause === 'no-usable-member') {
+    const cure = advice`${critical.cure}; run doctor again with --endpoints set to the client URLs of the members${next}`;
+    return { ...critical, cure };
+  }
   const exited = hasDataDirs
     ? ''
     : '; if the members exit because of their data, run doctor on their hosts with --data-dir';

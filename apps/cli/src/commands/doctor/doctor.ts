@@ -267,7 +267,9 @@ function summaryOf(
   colours: Colours,
 ): string {
   if (!('members' in facts)) {
-    return colours.bad(`critical: ${describeWriteOutage(findings) ?? 'no endpoint is reachable'}`);
+    const isReached = facts.silent.some(({ cause }) => cause !== undefined);
+    const summary = `no endpoint is ${isReached ? 'usable' : 'reachable'}`;
+    return colours.bad(`critical: ${describeWriteOutage(findings) ?? summary}`);
   }
   const members = plural(facts.members.length, 'member');
   const worst = worstOf(findings) ?? 'note';

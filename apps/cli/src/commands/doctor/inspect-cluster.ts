@@ -135,11 +135,20 @@ async function queryEndpoints(
   await Promise.all(
     connection.endpoints.map(async (url) => {
       const result = await statusAt(endpoints, url);
-      if (typeof result === 'string') silent.push(silentEndpoint(url, result));
-      else statuses.set(url, result);
+      if (typeof result !== 'string') statuses.set(url, result);
+      else if (await isLeaderlessGateway(url, connection))
+        silent.push({ url, fault: result, cause: 'no-usable-member' });
+      else silent.push(silentEndpoint(url, result));
     }),
   );
   return { statuses, silent };
+}
+
+/** A gateway serves these pages without a member. `/readyz` would take seconds to fail. */
+async function isLeaderlessGateway(url: string, connection: ConnectionSettings): Promise<boolean> {
+  const page = await httpGet(`${url}/metrics`, connection);
+  if (new MetricsText(page?.body ?? '').value('conclave_router_links') === null) return false;
+  return (await httpGet(`${url}/health`, connection))?.body.includes('NO LEADER') === true;
 }
 
 /** A member that does not respond is queried only once. */
