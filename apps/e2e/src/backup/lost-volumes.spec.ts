@@ -190,7 +190,9 @@ test('after an empty start, a restore is refused until the member stops, and can
   await restart();
   await cluster.ready(WAIT_MS);
   expect(await has('key')).toBe(true);
-  const stdout = expect.stringContaining('nothing to do');
+  const stdout = expect.stringContaining('was not compared');
+  expect(await restore()).toMatchObject({ code: 0, stdout });
+  fs.writeFileSync(join(location, 'archive'), 'damaged');
   expect(await restore()).toMatchObject({ code: 0, stdout });
 });
 

@@ -153,7 +153,7 @@ function checkEmptyStart({ members, nowMs }: ClusterFacts, isForeign: boolean): 
       code: 'started-empty',
       what: isForeign ? `${what}; --backup-url now has the backup of another cluster` : what,
       why: 'that is expected of a new cluster, but a volume that is not mounted, or a wrong path or prefix, looks the same',
-      cure: advice`if the cluster had data before, stop its clients, mount the volume or correct the URL, and check the backup: ${LIST_BACKUPS}. To restore it, which discards the writes since the empty start, ${RESTORE_LATEST}`,
+      cure: advice`if the cluster had data before that start, stop its clients, mount the volume or correct the URL, and check the backup: ${LIST_BACKUPS}. To restore it, which discards the writes since the empty start, ${RESTORE_LATEST}`,
     },
   ];
 }
@@ -181,7 +181,7 @@ function checkUploads(
   if (state === 'refused') {
     const what = 'continuous backup is stopped: this cluster cannot use the backup at its URL';
     const cure = needsRestore
-      ? 'if the cluster had data before, keep that backup and --backup-url, and restore it as started-empty describes. Only if the cluster is new, set --backup-url to an empty location'
+      ? "if that backup has this cluster's data from before its empty start, restore it as started-empty describes. Otherwise, set --backup-url to an empty location"
       : `the leader's log has the reason; unless the cluster should have been restored from that backup, set --backup-url to an empty location, or correct --backup-key-file`;
     return [{ ...warning, code: 'backup-failing', what, cure }];
   }

@@ -79,8 +79,8 @@ function whyUnreachable({ faults }: MemberFacts): string {
 }
 
 /** A member opens its client port only once it has had a leader, but a gateway reaches it before that. */
-function mayBeStarting({ member, status, faults }: MemberFacts): boolean {
-  return status?.leader === 0n && faults.length === member.clientURLs.length;
+function mayBeStarting({ member, status, faults, metrics }: MemberFacts): boolean {
+  return metrics === null && status?.leader === 0n && faults.length === member.clientURLs.length;
 }
 
 function checkReachability(

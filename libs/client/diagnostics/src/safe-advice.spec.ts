@@ -137,12 +137,23 @@ test('no restore is advised while the members have different data', () => {
 
 test('a closed client port is not a dead URL while its member has no leader', () => {
   const [first, ...rest] = clusterOf('oxx') as [MemberFacts];
-  const hasDeadUrl = (leader: bigint, clientURLs = first.member.clientURLs): boolean => {
+  const hasDeadUrl = (
+    leader: bigint,
+    clientURLs = first.member.clientURLs,
+    metrics: MemberFacts['metrics'] = null,
+  ): boolean => {
     const status = StatusResponse.create({ ...first.status, leader });
-    const one = { ...first, member: { ...first.member, clientURLs }, status, faults: ['refused'] };
+    const one = {
+      ...first,
+      member: { ...first.member, clientURLs },
+      status,
+      metrics,
+      faults: ['refused'],
+    };
     return diagnose([one, ...rest]).some(({ code }) => code === 'dead-url');
   };
   expect(hasDeadUrl(0n)).toBe(false);
   expect(hasDeadUrl(1n)).toBe(true);
+  expect(hasDeadUrl(0n, undefined, first.metrics)).toBe(true);
   expect(hasDeadUrl(0n, [...first.member.clientURLs, 'http://old:2379'])).toBe(true);
 });

@@ -259,7 +259,8 @@ class Recovery {
   async prepareRestore(source: BackupSource, scratch: string): Promise<number> {
     const { revisionGap } = this.#options;
     const isLatest = isLatestPoint(source);
-    const archiveId = isLatest ? await readArchiveId(source) : undefined;
+    const isLed = this.#found.survey.copies.some((one) => one.type === 'running' && one.hasLeader);
+    const archiveId = isLatest && isLed ? await readArchiveId(source) : undefined;
     // Reading a large backup takes long, so this is checked first.
     const early = this.#assess({ isLatest, archiveId, point: null, isRepeated: false });
     if (this.#unaccepted(early).some(({ isNeedless }) => isNeedless))

@@ -138,11 +138,11 @@ export async function stageBackup(
   });
 }
 
-/** Returns the ID of a continuous backup. If it is unreadable, `stageBackup` reports the reason. */
+/** Returns the ID of a continuous backup, or undefined if its marker is missing or unreadable. */
 export async function readArchiveId(source: BackupSource): Promise<bigint | undefined> {
   if (source.type === 'file') return undefined;
-  const read = (signal: AbortSignal): Promise<bigint> =>
-    withArchive({ ...source.archive, signal }, async ({ id }) => id);
+  const read = (signal: AbortSignal): Promise<bigint | undefined> =>
+    withArchive({ ...source.archive, signal }, async ({ id }) => id || undefined);
   const late = (): Error => new Error('the request timed out');
   return within(ARCHIVE_TIMEOUT_MS, read, late).catch(() => undefined);
 }

@@ -70,13 +70,19 @@ test.each<[string, MemberCopy, Copy[], string]>([
   expect(objections[0]?.text).toContain(advice);
 });
 
-test('continue advises no restore if only another member is newer', () => {
-  const own = stopped(19);
-  const survey = surveyOf([own, copyOf(2, 20, { type: 'directory' }), archiveAt(19)]);
-  const context = { survey, own, name: 'm1', peerURLs: [] };
-  expect(assessRecovery({ action: 'continue', ...context }).objections).toEqual([
-    { risk: 'lost-writes', text: expect.stringMatching(/see m2$/) },
-  ]);
+test.each<[string, Copy[]]>([
+  ['only another member is newer', [copyOf(2, 20, { type: 'directory' }), archiveAt(19)]],
+  [
+    'another member is newer than the backup',
+    [copyOf(2, 30, { type: 'directory' }), archiveAt(20)],
+  ],
+  ['the cluster has a leader', [led(2, 19), led(3, 19), archiveAt(20)]],
+  ["the backup is another cluster's", [{ ...archiveAt(20), archiveId: 2n }]],
+])('continue advises no restore if %s', (_name, others) => {
+  const own = stopped(19, { archiveId: 1n });
+  const context = { survey: surveyOf([own, ...others]), own, name: 'm1', peerURLs: [] };
+  const { objections } = assessRecovery({ action: 'continue', ...context });
+  expect(objections.find(({ risk }) => risk === 'lost-writes')?.text).toMatch(/: see [^.]*$/);
 });
 
 test('continue warns that a member which does not respond may have continued', () => {

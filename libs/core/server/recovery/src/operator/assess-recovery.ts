@@ -13,6 +13,7 @@ import {
   copiesAhead,
   haveDifferentBackups,
   isSameCluster,
+  newestCopy,
   retainedIndex,
 } from '../model/timelines.js';
 import { formsQuorum, isServing, wouldHaveQuorum } from '../model/quorum.js';
@@ -141,7 +142,10 @@ function otherCluster(what: string, id: bigint, expected: bigint | undefined): O
 function assessContinue(view: View, own: MemberCopy): Assessment {
   const { situation, running, others, name } = view;
   const ahead = copiesAhead(own, situation.copies);
-  const isInBackup = ahead.some(({ type }) => type === 'archive');
+  const led = running.filter(({ hasLeader }) => hasLeader);
+  const newest = newestCopy(situation.copies);
+  const isInBackup =
+    led.length === 0 && newest?.type === 'archive' && !haveDifferentBackups(own, newest);
   const restore = isInBackup
     ? '. To keep the writes in the backup, stop all members, and run `conclavectl recover restore` on each instead'
     : '';
@@ -154,7 +158,6 @@ function assessContinue(view: View, own: MemberCopy): Assessment {
     objections.push({ risk: 'lost-writes', text });
   }
   const voting = own.damage && own.isUnusable ? others : [own, ...others];
-  const led = running.filter(({ hasLeader }) => hasLeader);
   if (led.length > 0) {
     const isNeedless = led.every((one) => isServing(one, running) && belongsTo(own, one, view));
     const advice = others.some((one) => isServing(one, others))
@@ -262,14 +265,12 @@ function incomparable(name: string): string {
 function restoreBesideLeader(led: readonly MemberCopy[], { running, source }: View): Objection {
   const risk = 'live-quorum';
   const id = source?.archiveId;
-  const steps =
-    'stop all members, run the same `recover restore` with `--accept lost-writes` on each, and start them';
   if (id !== undefined && led.every(({ archiveId = id }) => archiveId !== id)) {
-    const text = `the running cluster did not write this backup, and was not restored from it. To replace its data with the backup, ${steps}`;
+    const text = `the running cluster did not write this backup, and was not restored from it. To replace its data with the backup, stop all members, run the same \`recover restore\` with \`--accept lost-writes\` on each, and start them`;
     return { risk, text };
   }
   if (source?.isLatest && led.some((one) => isServing(one, running))) {
-    const text = `the cluster has a quorum. Its data was not compared with the backup; if data is missing, ${steps}`;
+    const text = `the cluster has a quorum. Its data was not compared with the backup; to restore it, stop all members first`;
     return { risk, text, isNeedless: true };
   }
   const text = `a leader is reported by ${labelsOf(led)}; stop all members first. If they were already restored, run \`conclavectl recover rejoin\` instead`;
