@@ -244,3 +244,13 @@ describe('KeyIndex', () => {
     expect(seen).toEqual(['a', 'b', 'b']);
   });
 });
+
+test('a small index packs only its long keys', () => {
+  const heapBytesOf = (length: number): number => {
+    const pair = new Pair(1_000);
+    for (let i = 0; i < 100; i++) pair.put(`${i}`.padEnd(length));
+    return pair.index.footprint.heapBytes;
+  };
+  expect(heapBytesOf(256)).toBeGreaterThan(100 * 256);
+  expect(heapBytesOf(257)).toBeLessThan(100 * 256);
+});

@@ -50,6 +50,9 @@ export interface IndexObserver {
 /** Creates the tombstone for a live key. The index does not retain the result. */
 export type TombstoneFor = (live: KeyHistory | PackedVersion) => StoredVersion;
 
+/** `residentMin` is a count, so longer keys would take an unexpectedly large part of the heap. */
+const SHORT_KEY_MAX = 256;
+
 export class KeyIndex {
   observer: IndexObserver | null = null;
   readonly #resident = new KeyMap();
@@ -64,7 +67,7 @@ export class KeyIndex {
   #searched: ByteString | null = null;
   #at = 0;
 
-  /** Keys are packed only if that leaves at least `residentMin` resident. */
+  /** Short keys are packed only if that leaves at least `residentMin` resident. */
   constructor(residentMin = 0) {
     this.#residentMin = residentMin;
   }
@@ -213,7 +216,7 @@ export class KeyIndex {
   /** Packs a resident history if that is worthwhile. The caller must not use it afterward. */
   release(history: KeyHistory): void {
     const { key, length } = history;
-    if (length === 0 || this.#resident.size <= this.#residentMin) return;
+    if (length === 0 || !this.#mayPack(key, this.#resident.size - 1)) return;
     if (!isPackable(key.length, length)) return;
     const at = this.#removeResident(history);
     const leaf = this.#leaf;
@@ -305,10 +308,10 @@ export class KeyIndex {
     }
   }
 
-  /** Clears an index that is only being measured. It then packs keys, as a large one does. */
+  /** Clears an index that is only being measured. Later keys are resident or packed as in the whole index. */
   discard(): void {
+    this.#residentMin = Math.max(0, this.#residentMin - this.#resident.size);
     this.clear();
-    this.#residentMin = 0;
   }
 
   clear(): void {
@@ -375,7 +378,11 @@ export class KeyIndex {
   #staysPacked(key: ByteString): boolean {
     const at = this.#search(key);
     const length = this.#leaf.lengthOf(this.#leaf.slots[at] as number);
-    return this.#resident.size >= this.#residentMin && isPackable(key.length, length + 1);
+    return this.#mayPack(key, this.#resident.size) && isPackable(key.length, length + 1);
+  }
+
+  #mayPack(key: ByteString, otherResidents: number): boolean {
+    return otherResidents >= this.#residentMin || key.length > SHORT_KEY_MAX;
   }
 
   #addToResident(history: KeyHistory, version: StoredVersion): boolean {
@@ -408,7 +415,7 @@ export class KeyIndex {
     const at = ~this.#search(key);
     const leaf = this.#leaf;
     let slot: number | KeyHistory;
-    if (this.#resident.size >= this.#residentMin && isPackable(key.length, 1)) {
+    if (this.#mayPack(key, this.#resident.size) && isPackable(key.length, 1)) {
       slot = leaf.pack(key, version);
     } else {
       slot = new KeyHistory(key);

@@ -4,8 +4,8 @@ import { LogWriter, Member } from '../testing/member.js';
 const KEYS = 16_000;
 
 /** Returns a member whose engine has `KEYS` keys, and possibly a lease for each. */
-function filled(leases: 'none' | 'each' | 'one'): Member {
-  const member = new Member({ compactionBatchRows: 100, smallIndexKeys: 0 });
+function filled(leases: 'none' | 'each' | 'one', smallIndexKeys = 0): Member {
+  const member = new Member({ compactionBatchRows: 100, smallIndexKeys });
   const log = new LogWriter();
   for (let i = 1; i <= KEYS; i++) {
     const lease = leases === 'none' ? 0n : BigInt(leases === 'each' ? i : 1);
@@ -61,4 +61,12 @@ describe.each(['none', 'each', 'one'] as const)('with leases: %s', (leases) => {
     expect(limit.collections).toBe(0);
     expect(limit.peakBytes).toBeGreaterThan(bytes / 2);
   });
+});
+
+test('a failed load reports the heap of a small index, whose keys are not packed', () => {
+  const member = filled('none', KEYS);
+  const { heapBytes } = member.machine.footprint;
+  const describe = jest.fn((_needed: Footprint) => 'too large');
+  expect(() => member.load({ ...limitAt(heapBytes / 3), describe })).toThrow('too large');
+  expect(describe.mock.lastCall?.[0].heapBytes).toBeGreaterThan(0.95 * heapBytes);
 });
