@@ -42,7 +42,6 @@ const FAULTS = [
   'chaos/failpoints',
   'chaos/faults',
   'chaos/kill-rounds',
-  'chaos/leaks',
   'cli/locks-and-pipes',
   'cluster/corruption',
   'discovery/stalled-bootstrap',
@@ -108,9 +107,14 @@ const UNIT_TESTS = [
   'libs/test-support/sim/src/cluster/storm/storm',
 ];
 
-export const GATE_FILES = [
+/** Has its own part, which runs beside the deployment tests, because they mostly wait. */
+export const LEAK_FILE = 'apps/e2e/src/chaos/leaks.spec.ts';
+
+export const REPETITION_FILES = [
   ...UNIT_TESTS.map((name) => `${name}.slow.spec.ts`),
   ...[PROCEDURES, RELEASES, FAULTS, OUTSIDE_PROGRAMS, SETTINGS]
     .flat()
     .map((name) => `apps/e2e/src/${name}.spec.ts`),
 ];
+
+export const GATE_FILES = [...REPETITION_FILES, LEAK_FILE];

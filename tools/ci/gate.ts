@@ -2,7 +2,7 @@
 import * as path from 'node:path';
 import { RECENT_RELEASES, RELEASE_0_2 } from '../../apps/e2e/src/testing/process.js';
 import { temporaryFolder } from '../release/host.js';
-import { GATE_FILES } from './gate-files.js';
+import { LEAK_FILE, REPETITION_FILES } from './gate-files.js';
 import { OLDEST_NODE, SHIPPED_NODE, SMOKE_TESTED_NODES } from './node-versions.js';
 import {
   E2E,
@@ -92,7 +92,7 @@ export const GATE_PARTS: readonly Part[] = [
     name: 'repetitions',
     summary:
       'The slowest test files: many seeds, procedures, other releases, faults and outside programs',
-    run: (pipeline) => runFiles(pipeline, GATE_FILES, { POINTS: '4' }),
+    run: (pipeline) => runFiles(pipeline, REPETITION_FILES, { POINTS: '4' }),
   },
   {
     name: 'node-versions',
@@ -137,6 +137,12 @@ export const GATE_PARTS: readonly Part[] = [
     runsInPairs: true,
     variables: DOCKER,
     run: (pipeline) => testDeployment(pipeline, '--guide --once --seed 1'),
+  },
+  {
+    name: 'leaks',
+    summary: 'Clients that leak until a server with little memory refuses them',
+    runsInPairs: true,
+    run: (pipeline) => buildAndRun(pipeline, `CONCLAVE_E2E=1 npx jest --verbose ${LEAK_FILE}`),
   },
   {
     name: 'three-hosts',

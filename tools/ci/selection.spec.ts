@@ -71,10 +71,14 @@ test("every end-to-end test file and each of the gate's files is in exactly one 
   const pipeline = new Pipeline(ROOT, []);
   jest.spyOn(pipeline, 'once').mockReturnValue();
   const runs = jest.spyOn(pipeline, 'jest').mockReturnValue([]);
+  const commands = jest.spyOn(pipeline, 'concurrentCommand').mockResolvedValue();
   for (const part of GATE_PARTS) {
-    if (['e2e', 'repetitions'].includes(part.name)) await part.run(pipeline);
+    if (['e2e', 'repetitions', 'leaks'].includes(part.name)) await part.run(pipeline);
   }
-  const selected = runs.mock.calls.flatMap(([, { args }]) => args);
+  const selected = [
+    ...runs.mock.calls.flatMap(([, { args }]) => args),
+    ...commands.mock.calls.map(([line]) => line.split(' ').at(-1)),
+  ];
   const expected = SPECS.filter(
     (file) => file.startsWith('apps/e2e/') || GATE_FILES.includes(file),
   );

@@ -5,6 +5,7 @@ import Sequencer from '@jest/test-sequencer';
 export const LONGEST_FILES = [
   'chaos/leaks.spec.ts',
   'docs/production.spec.ts',
+  'gateway/one-lock.spec.ts',
   'release/reversible-upgrade.spec.ts',
   'membership/recovery-procedures.spec.ts',
   'docs/autoscaling.spec.ts',

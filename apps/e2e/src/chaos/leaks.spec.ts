@@ -24,6 +24,9 @@ const CLIENT_MEMORY_FULL = /the server has no memory for more watches or streams
 /** The cases that have three members behind their gateway. The others have one, to save time. */
 const REPLICATED = ['leases-with-keys', 'watches'];
 
+// Filling the memory takes minutes of CPU time, which other tests share.
+jest.setTimeout(1_200_000);
+
 let site: LimitedCluster;
 let bystander: Bystander | undefined;
 
@@ -101,13 +104,13 @@ linuxOnly(describe)('stored data', () => {
     site = await LimitedCluster.start({ members: 1, gateways: 0 }, 'heap', heapLimit(256));
     const member = site.cluster.members[0] as MemberSlot;
     const client = site.connect();
-    // The keys of a lease are on the heap. These do not fit into 96 MiB.
+    // The keys of a lease are on the heap. These 62.5 MiB leave no room in 64 MiB.
     const batches = Array.from({ length: 512 }, (_, index) => index);
     const { ID } = await client.leaseGrant(0n, TTL_SECONDS);
     await forEachConcurrently(batches, (index) => client.txn(newKeys(index, 1_000, ID)));
     await member.process.stop('SIGTERM');
 
-    site.cluster.startMember(member, [], heapLimit(96));
+    site.cluster.startMember(member, [], heapLimit(64));
     await until('the member exits', () => member.process.exit !== null);
     const { output, exit } = member.process;
     expect(output).toContain('not enough memory for the keys, history and leases');
