@@ -26,7 +26,7 @@ export interface KvOptions {
   /** Keys, and dropped versions, per step of physical compaction. Default: 1,000. */
   readonly compactionBatchRows: number;
   /**
-   * An index with up to this many keys does not pack them, and is saved only after compactions.
+   * An index with up to this many keys packs only long ones, and is saved only after compactions.
    * Default: 131,072.
    */
   readonly smallIndexKeys: number;

@@ -29,3 +29,15 @@ test(`what is removed no longer counts (SEED=${seed})`, () => {
   expect(member.machine.footprint.heapBytes).toBe(empty.heapBytes);
   expect(member.machine.footprint.nativeBytes).toBeLessThan(1_000);
 });
+
+test('a small index does not pack the short keys that it loads after a long one', () => {
+  const [member, log] = [new Member(), new LogWriter()];
+  member.apply(log.put('a'.repeat(300), 'v'));
+  for (let i = 0; i < 100; i++) member.apply(log.put(`b${i}`, 'v'));
+  member.apply(log.compact(member.machine.store.revision));
+  member.compactAll();
+  member.write();
+  const { heapBytes } = member.machine.footprint;
+  member.load();
+  expect(member.machine.footprint.heapBytes).toBeGreaterThan(0.9 * heapBytes);
+});

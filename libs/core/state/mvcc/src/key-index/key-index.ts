@@ -4,7 +4,7 @@
  * A key with few versions is packed into its leaf (leaf.ts), and lookups return a temporary history
  * for it. More versions unpack it into a resident `KeyHistory`, and compaction packs it again.
  * Resident histories are also in a hash map, which speeds up frequently written keys. Packing
- * costs time, so a small index does not pack.
+ * costs time, so a small index packs only long keys.
  *
  * Callers must treat histories as read-only, and must not retain them across changes.
  */
@@ -125,7 +125,8 @@ export class KeyIndex {
   append(version: PackedVersion): boolean {
     const leaf = this.#leaf;
     if (version.tombstone || !isPackable(version.keyLength, 1)) return false;
-    if (!leaf.endsBefore(version)) return false;
+    if (!this.#mayPack(version.keyLength, this.#resident.size) || !leaf.endsBefore(version))
+      return false;
     this.#insertSlot(leaf.slots.length, leaf.copy(version), version);
     this.#leaf = leaf.next ?? leaf;
     this.#versions++;
@@ -216,7 +217,7 @@ export class KeyIndex {
   /** Packs a resident history if that is worthwhile. The caller must not use it afterward. */
   release(history: KeyHistory): void {
     const { key, length } = history;
-    if (length === 0 || !this.#mayPack(key, this.#resident.size - 1)) return;
+    if (length === 0 || !this.#mayPack(key.length, this.#resident.size - 1)) return;
     if (!isPackable(key.length, length)) return;
     const at = this.#removeResident(history);
     const leaf = this.#leaf;
@@ -378,11 +379,11 @@ export class KeyIndex {
   #staysPacked(key: ByteString): boolean {
     const at = this.#search(key);
     const length = this.#leaf.lengthOf(this.#leaf.slots[at] as number);
-    return this.#mayPack(key, this.#resident.size) && isPackable(key.length, length + 1);
+    return this.#mayPack(key.length, this.#resident.size) && isPackable(key.length, length + 1);
   }
 
-  #mayPack(key: ByteString, otherResidents: number): boolean {
-    return otherResidents >= this.#residentMin || key.length > SHORT_KEY_MAX;
+  #mayPack(keyLength: number, otherResidents: number): boolean {
+    return otherResidents >= this.#residentMin || keyLength > SHORT_KEY_MAX;
   }
 
   #addToResident(history: KeyHistory, version: StoredVersion): boolean {
@@ -415,7 +416,7 @@ export class KeyIndex {
     const at = ~this.#search(key);
     const leaf = this.#leaf;
     let slot: number | KeyHistory;
-    if (this.#mayPack(key, this.#resident.size) && isPackable(key.length, 1)) {
+    if (this.#mayPack(key.length, this.#resident.size) && isPackable(key.length, 1)) {
       slot = leaf.pack(key, version);
     } else {
       slot = new KeyHistory(key);
