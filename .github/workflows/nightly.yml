@@ -28,6 +28,7 @@ jobs:
           - --search source-archive
           - --gate repetitions node-versions
           - --gate compatibility
+          - --gate leaks
     # The same environment as in ci.yml, except that the fault small-fs may mount a file system.
     container:
       image: node:20-bookworm

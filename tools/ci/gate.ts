@@ -142,7 +142,8 @@ export const GATE_PARTS: readonly Part[] = [
     name: 'leaks',
     summary: 'Clients that leak until a server with little memory refuses them',
     runsInPairs: true,
-    run: (pipeline) => buildAndRun(pipeline, `CONCLAVE_E2E=1 npx jest --verbose ${LEAK_FILE}`),
+    run: (pipeline) =>
+      buildAndRun(pipeline, `CONCLAVE_E2E=1 npx jest --verbose --forceExit ${LEAK_FILE}`),
   },
   {
     name: 'three-hosts',
