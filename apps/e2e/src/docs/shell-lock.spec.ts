@@ -153,7 +153,9 @@ test('an older server is an error, unless another has the route', async () => {
 
 test('behind a load balancer, a lock is acquired and released despite older servers', async () => {
   mixed = { statuses: [404, 204, 404, 404, 204], methods: [] };
-  await start('conclave_lock a echo held', `${olderUrl}/mixed`).ended;
+  // A grant beyond the requested TTL would look like a clock step, which causes a renewal.
+  await start(`lock_ttl=${GRANT['Conclave-TTL']}; conclave_lock a echo held`, `${olderUrl}/mixed`)
+    .ended;
   expect({ output: shell.output, methods: mixed.methods }).toEqual({
     output: 'held\n',
     methods: ['PUT', 'PUT', 'DELETE', 'DELETE', 'DELETE'],
