@@ -87,11 +87,11 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
     ...known,
     ...checkProbes(facts, known),
     ...checkMachines(facts),
-    ...silent.map(silentEndpoint),
+    ...silent.map(silentFinding),
   ];
 }
 
-function silentEndpoint({ url, fault, cause }: SilentEndpoint): Finding {
+function silentFinding({ url, fault, cause }: SilentEndpoint): Finding {
   const finding = { level: 'warning', code: 'silent-endpoint' } as const;
   switch (cause) {
     case 'certificate-revoked':
@@ -119,7 +119,7 @@ function silentEndpoint({ url, fault, cause }: SilentEndpoint): Finding {
 }
 
 function noAnswer(silent: SilentEndpoint, { hasPeerUrls, hasDataDirs }: EndpointFacts): Finding {
-  const critical: Finding = { ...silentEndpoint(silent), level: 'trouble', code: 'no-answer' };
+  const critical: Finding = { ...silentFinding(silent), level: 'trouble', code: 'no-answer' };
   if (silent.cause === 'certificate-revoked') return critical;
   const next = hasPeerUrls ? '' : advice`, or try: ${runDoctor('--peer-urls URLS')}`;
   if (silent.cause === 'no-usable-member') {
