@@ -1,14 +1,21 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { encodeUtf8 } from '@conclave/base';
-import { readBackupFile, readBackupHead } from './backup-file.js';
+import {
+  type BackupFileOptions,
+  readBackupFile,
+  readBackupHead,
+  replaceBackupChecksum,
+} from './backup-file.js';
 import { legacyBackup } from '../testing/legacy-backup.js';
 
 const directory = fs.mkdtempSync(join(tmpdir(), 'backup-file-'));
 const at = (name: string): string => join(directory, name);
 
 beforeAll(() => fs.writeFileSync(at('whole'), backupOf(500)));
+afterAll(() => fs.rmSync(directory, { recursive: true }));
 
 /** Returns a backup with this many rows, including its SHA-256. */
 function backupOf(rows: number): Buffer {
@@ -88,4 +95,52 @@ test('reads the header of an incomplete file once the header is complete', async
   expect((await readBackupHead(at('part')))?.id).toBe('abc');
   fs.writeFileSync(at('part'), bytes.subarray(0, 50));
   expect(await readBackupHead(at('part'))).toBeNull();
+});
+
+function read(content: Uint8Array, options?: BackupFileOptions): Promise<unknown> {
+  fs.writeFileSync(at('changed'), content);
+  return readBackupFile(at('changed'), options);
+}
+
+function flipped(offset: number): Buffer {
+  const bytes = backupOf(500);
+  bytes[offset < 0 ? bytes.length + offset : offset]! ^= 1;
+  return bytes;
+}
+
+const SKIP = { skipHashCheck: true };
+
+describe.each([
+  { hash: 'missing', content: () => backupOf(500).subarray(0, -32), error: 'checksum is missing' },
+  { hash: 'wrong', content: () => flipped(-1), error: 'SHA-256 checksum mismatch' },
+])('a file whose SHA-256 is $hash', ({ content, error }) => {
+  test('is read only if that check is skipped', async () => {
+    await expect(read(content())).rejects.toThrow(error);
+    await expect(read(content(), SKIP)).resolves.toMatchObject({ end: { rows: 500 } });
+  });
+
+  test('equals the original after its checksum is replaced', async () => {
+    fs.writeFileSync(at('changed'), content());
+    await replaceBackupChecksum(at('changed'), new AbortController().signal);
+    expect(fs.readFileSync(at('changed')).equals(backupOf(500))).toBe(true);
+  });
+});
+
+test('skipping the SHA-256 does not accept a changed row or trailer, or a missing block', async () => {
+  const bytes = backupOf(500);
+  await expect(read(flipped(bytes.indexOf('v000300') + 100), SKIP)).rejects.toThrow(
+    'the rows do not match the recorded checksum',
+  );
+  await expect(read(flipped(-100), SKIP)).rejects.toThrow('its trailer is corrupt');
+  const shorter = Buffer.concat([bytes.subarray(0, 1024), bytes.subarray(1536)]);
+  await expect(read(shorter, SKIP)).rejects.toThrow('does not match the recorded size');
+});
+
+test('rejects a file that is truncated while it is being read', async () => {
+  const onProgress = (): void => fs.truncateSync(at('changed'), 1024);
+  await expect(read(backupOf(10_000), { onProgress })).rejects.toThrow('while it was being read');
+});
+
+test('names the command that decompresses a file', async () => {
+  await expect(read(gzipSync(backupOf(1)))).rejects.toThrow('decompress it with `gunzip` first');
 });

@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Random } from '@conclave/base';
+import { type DiskDone, type LogDisk, Random } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import { FrozenLogDisk } from './frozen-log-disk.js';
 
@@ -62,4 +62,31 @@ test('reading a large active segment allocates only a small part of its size', (
   expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(4 * MIB);
   for (let offset = 0; offset < length; offset += MIB)
     expect(disk.readSync(ACTIVE, offset, MIB, window).buffer === window.buffer).toBe(true);
+});
+
+test('every change is rejected, and the files stay as they were', () => {
+  const bytes = write(ACTIVE, 100, 4096);
+  const view: LogDisk = (disk = new FrozenLogDisk(directory));
+  const changes = [
+    () => view.createSync(SPARE, 4096),
+    () => view.writeSync(ACTIVE, 0, [Uint8Array.of(1)]),
+    () => view.removeSync(ACTIVE),
+  ];
+  for (const change of changes) expect(change).toThrow(expect.objectContaining({ code: 'EROFS' }));
+  const codes: unknown[] = [];
+  const done: DiskDone = (failure) => void codes.push(failure?.code);
+  view.create(SPARE, 4096, done);
+  view.write(ACTIVE, 0, [Uint8Array.of(1)], done);
+  view.remove(ACTIVE, done);
+  expect(codes).toEqual(['EROFS', 'EROFS', 'EROFS']);
+  expect(fs.readdirSync(directory)).toEqual([ACTIVE]);
+  expect(fs.readFileSync(join(directory, ACTIVE))).toEqual(bytes);
+});
+
+test('a segment that is truncated later gives a short read, and not zeros', () => {
+  const bytes = write(OLD, 8192, 8192);
+  write(ACTIVE, 100, 8192);
+  disk = new FrozenLogDisk(directory);
+  fs.truncateSync(join(directory, OLD), 5000);
+  expect(Buffer.from(disk.readSync(OLD, 0, 8192))).toEqual(bytes.subarray(0, 5000));
 });

@@ -80,7 +80,6 @@ export class FrozenLogDisk implements LogDisk {
   readonly createSync = throwReadOnly;
   readonly writeSync = throwReadOnly;
   readonly syncSync = throwReadOnly;
-  readonly truncateSync = throwReadOnly;
   readonly removeSync = throwReadOnly;
   readonly create: LogDisk['create'] = (_name, _bytes, done) => done(READ_ONLY);
   readonly write: LogDisk['write'] = (_name, _offset, _chunks, done) => done(READ_ONLY);

@@ -416,6 +416,20 @@ test('release aborts readers and pending backups, and waits for scans', () => {
   expect(released).toBe(2);
 });
 
+test('a read error of the engine fails the download, and does not end it early', () => {
+  const state = new BackedUpState();
+  state.fill(2_000);
+  const reader = state.open();
+  state.engine.fail({ code: 'EIO', message: 'i/o error' });
+  let last: { failure: string | null; bytes: Uint8Array | null } | null;
+  do {
+    last = null;
+    reader.read((failure, bytes) => (last = { failure, bytes }));
+    state.tasks.run();
+  } while ((last as { bytes: unknown } | null)?.bytes);
+  expect(last).toEqual({ failure: 'EIO: i/o error', bytes: null });
+});
+
 test('release fails a pending read', () => {
   const state = new BackedUpState();
   state.fill(500);

@@ -1,4 +1,11 @@
-import { crc32c, encodeUtf8, type EngineOp, NO_PROBE, Random } from '@conclave/base';
+import {
+  crc32c,
+  type DiskFailure,
+  encodeUtf8,
+  type EngineOp,
+  NO_PROBE,
+  Random,
+} from '@conclave/base';
 import { MemoryDataDirectory, MemoryEngine, TaskQueue } from '@conclave/testkit';
 import {
   DecodeError,
@@ -17,6 +24,7 @@ import {
   type OutgoingEvents,
   type OutgoingStream,
   type ReceivedState,
+  SnapshotFormat,
   type Throttle,
 } from '../types.js';
 import { PROGRESS_KEY, engineDestination } from './destination.js';
@@ -50,6 +58,8 @@ class Loopback {
   readonly acks: SnapshotAckFrame[] = [];
   readonly states: { state: ReceivedState; engine: MemoryEngine }[] = [];
   readonly discarded: number[] = [];
+  /** Prevents the creation of an empty state. */
+  freshFailure: DiskFailure | null = null;
   applied = 0;
   throttle: Throttle = NO_THROTTLE;
   indexMin = 0;
@@ -99,6 +109,7 @@ class Loopback {
       },
       {
         fresh: (_format, done) => {
+          if (this.freshFailure !== null) return done(this.freshFailure, null);
           const engine = new MemoryEngine(this.tasks);
           const state = { stateNumber: this.states.length + 2, engine };
           this.states.push({ state, engine });
@@ -579,6 +590,41 @@ describe('two snapshots', () => {
     expect(newer.acks.map((a) => [a.state, a.next])).toEqual([['receiving', 0]]);
   });
 
+  test('the older of two consecutive offers is rejected', () => {
+    const loopback = new Loopback();
+    const [newer, older] = [stream(loopback, 11), stream(loopback, 10)];
+    newer.events.begin(newer.begin);
+    older.events.begin(older.begin);
+    loopback.tasks.run();
+    expect({ newer: newer.acks, older: older.acks }).toMatchObject({
+      newer: [{ state: 'receiving' }],
+      older: [{ state: 'refused' }],
+    });
+  });
+
+  test('an offer in the other format does not get the state that was created for the first', () => {
+    const loopback = new Loopback();
+    const [rows, files] = [stream(loopback, 10), stream(loopback, 11)];
+    rows.events.begin(rows.begin);
+    files.events.begin({ ...files.begin, format: SnapshotFormat.FILES });
+    loopback.tasks.run();
+    expect(loopback).toMatchObject({ discarded: [2], states: { length: 2 } });
+    expect(files.acks).toMatchObject([{ state: 'receiving' }]);
+  });
+
+  test('a second offer on one connection closes it, and leaves no state behind', () => {
+    const loopback = new Loopback();
+    const twice = stream(loopback, 10);
+    twice.events.begin(twice.begin);
+    twice.events.begin(twice.begin);
+    loopback.tasks.run();
+    expect(twice).toMatchObject({ acks: [], closed: ['duplicate begin frame'] });
+    expect(loopback.discarded).toEqual([2]);
+    loopback.fill(10);
+    loopback.send();
+    loopback.expectReceived(10);
+  });
+
   test('a newer offer discards the state being written once it is idle', () => {
     const loopback = new Loopback();
     loopback.fill(10);
@@ -756,6 +802,17 @@ describe('bounds', () => {
 });
 
 describe('disk failures', () => {
+  test('in the creation of a state reject the snapshot, but not the next one', () => {
+    const loopback = new Loopback();
+    loopback.fill(10);
+    loopback.freshFailure = { code: 'ENOSPC', message: 'no space left' };
+    expect(loopback.send()).toBeNull();
+    expect(loopback.acks).toMatchObject([{ state: 'refused', text: 'ENOSPC: no space left' }]);
+    loopback.freshFailure = null;
+    loopback.send();
+    loopback.expectReceived(10);
+  });
+
   test('in the receiving engine reject the snapshot and discard the state', () => {
     const loopback = new Loopback();
     loopback.fill(10);
