@@ -17,9 +17,9 @@ metadata:
 data:
   size: {{ len $names | quote }}
   initial-cluster: {{ join "," $peers | quote }}
-  {{- if and .Values.tls.enabled (not .Values.tls.allowPlaintext) }}
+  {{- if .Values.tls.enabled }}
   {{- /* Stops a rollback to a revision without TLS; see scale-down-job.yaml. */}}
-  requires-tls: "true"
+  requires-tls: {{ not .Values.tls.allowPlaintext | quote }}
   {{- end }}
   {{- /* For each smaller size, the members that scale-down-job.yaml removes to reach it. */}}
   {{- range untilStep 1 (len $names) 1 }}

@@ -11,7 +11,8 @@ none, so a cluster that is down can still be upgraded.
 
 A rollback renders no template, so validate.yaml cannot reject one that turns TLS off. The Job of the target
 revision does that instead, before any object has changed. It permits the rollback of a failed upgrade, whose
-members still respond without TLS, and have no peer URL with it.
+members still respond without TLS, and have no peer URL with it. Peer URLs keep TLS after a return to
+`allowPlaintext`, so the Job checks them then too.
 
 `helm template` always renders an installation, and `kubectl apply` cannot change a Job, so that name has a checksum.
 */}}
@@ -45,7 +46,10 @@ spec:
             - -c
             - |
               {{- if not .Values.tls.enabled }}
-              is_plaintext() { list=$(conclavectl member list 2>/dev/null) && ! echo "$list" | cut -d ' ' -f 4 | grep -q https:; }
+              is_plaintext() {
+                list=$(conclavectl member list 2>/dev/null) || [ "$REQUIRES_TLS" = false ] || return
+                ! echo "$list" | cut -d ' ' -f 4 | grep -q https:
+              }
               if [ -n "$REQUIRES_TLS" ] && ! is_plaintext; then
                 echo 'TLS cannot be turned off; nothing was changed. If the release is now pending-rollback, roll back to the revision that helm history shows as deployed. If no member has ever started with TLS, add --no-hooks instead' >&2
                 exit 1

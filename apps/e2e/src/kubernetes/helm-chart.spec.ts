@@ -160,6 +160,9 @@ withHelm('the Job of a revision without TLS fails only if the cluster requires T
   expect(await change(secure, plain, 'https://m')).toMatchObject({ code: 1 });
   expect(await change(secure, both)).toMatchObject({ code: 0 });
   expect(await change(both, plain)).toMatchObject({ code: 0 });
+  expect(await change(both, plain, 'http://m')).toMatchObject({ code: 0 });
+  // The cluster has required TLS, and was rolled back to both schemes.
+  expect(await change(both, plain, 'https://m')).toMatchObject({ code: 1 });
   expect(await change(plain, plain)).toMatchObject({ code: 0 });
 });
 

@@ -286,12 +286,16 @@ async function enableTls(release: Release): Promise<string> {
   const plaintext = await revision();
   await assert.rejects(release.apply({ 'tls.enabled': true }), /tls.allowPlaintext=true/);
   const first = await change({ 'tls.allowPlaintext': true });
+  const both = await revision();
   release.usesTls = true;
   await release.connect();
   const second = await change({ 'tls.allowPlaintext': false });
   const secure = await revision();
-  await assert.rejects(namespace.helm('rollback', NAME, plaintext), /TLS cannot be turned off/);
-  await namespace.helm('rollback', NAME, secure, '--wait');
+  for (const next of [both, secure]) {
+    await assert.rejects(namespace.helm('rollback', NAME, plaintext), /TLS cannot be turned off/);
+    await namespace.helm('rollback', NAME, next, '--wait', `--timeout=${WAIT_S}s`);
+    await namespace.kubectl('rollout', 'status', `statefulset/${NAME}`);
+  }
   assert.deepEqual(await memberIds(release), ids, 'members must keep their data');
   const urls = (await release.members()).flatMap((one) => [...one.peerURLs, ...one.clientURLs]);
   assert.doesNotMatch(urls.join(), /http:/);
