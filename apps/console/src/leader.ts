@@ -2,7 +2,7 @@
  * Tracks whether the member or gateway that serves the console has a leader. Without one,
  * linearizable reads block, so the console reads a member's local state instead.
  */
-import { ExtensionMetadata } from '@conclave/base';
+import { ExtensionMetadata, type MetricName } from '@conclave/base';
 import type { Client } from '@conclave/sdk';
 import { InsightService, type ReportResponse } from '@conclave/wire';
 import { signal } from '@preact/signals';
@@ -28,7 +28,7 @@ export async function followLeader(client: Client, ended: AbortSignal): Promise<
 /** Fetches the status of the member that responds, and updates `lacksLeader`. */
 export async function fetchOwnReport(client: Client, ended?: AbortSignal): Promise<ReportResponse> {
   // Request one metric. All of them take about 240 kB.
-  const request = { metrics: ['process_start_time_seconds'] };
+  const request = { metrics: ['process_start_time_seconds' satisfies MetricName] };
   const report = await client.request(InsightService.report, request, { signal: ended });
   lacksLeader.value = report.status?.leader === 0n;
   return report;

@@ -1,5 +1,5 @@
 /** The requests of the Overview page. */
-import type { BackupFacts } from '@conclave/diagnostics';
+import type { BackupFacts, SeriesName } from '@conclave/diagnostics';
 import { type Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import {
   AlarmAction,
@@ -109,7 +109,7 @@ export async function fetchLoad(
   await Promise.all(
     members.map(async (memberID) => {
       // An empty list would select every metric.
-      const metrics = ['process_start_time_seconds'];
+      const metrics = ['process_start_time_seconds' satisfies SeriesName];
       const request = { memberID, metrics, loadSinceMs: history.nextSinceMs(memberID) };
       const report = await resultOrNull(client.request(InsightService.report, request, options));
       if (report?.load) history.add(memberID, report.load, report.nowMs - Date.now());
