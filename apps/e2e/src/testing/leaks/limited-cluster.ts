@@ -14,6 +14,8 @@ const PRELOAD = join(REPO_ROOT, 'apps/e2e/src/testing/leaks/container-limit.cjs'
 const SAMPLE_MS = 20;
 /** Detects a hang. A busy machine can delay a request behind all others of a leak. */
 const DEADLINE_MS = 60_000;
+/** The same for a command or a start, which can process millions of versions. */
+const SLOW_STEP_MS = 300_000;
 
 export function heapLimit(mib: number): Record<string, string> {
   return { NODE_OPTIONS: `--max-old-space-size=${mib}` };
@@ -96,7 +98,10 @@ export class LimitedCluster {
 
   /** Runs conclavectl, which must succeed, and returns its output. */
   async cli(...args: string[]): Promise<string> {
-    const { code, stdout, stderr } = await runApp('cli', [`--endpoints=${this.url}`, ...args]);
+    const flags = [`--endpoints=${this.url}`, `--command-timeout=${SLOW_STEP_MS}ms`];
+    const { code, stdout, stderr } = await runApp('cli', [...flags, ...args], {
+      timeoutMs: SLOW_STEP_MS,
+    });
     assert.equal(code, 0, `conclavectl ${args.join(' ')}: ${stderr}`);
     return stdout;
   }
@@ -145,10 +150,14 @@ export class LimitedCluster {
 
   /** Unlike `/health`, `/readyz` succeeds during the NOSPACE alarm. */
   #serving(server: HttpServerProcess): Promise<void> {
-    return until(`${server.name} is ready`, async () => {
-      assert.equal(server.process.exit, null, server.process.output);
-      return (await httpGet(`${server.clientUrl}/readyz`)).status === 200;
-    });
+    return until(
+      `${server.name} is ready`,
+      async () => {
+        assert.equal(server.process.exit, null, server.process.output);
+        return (await httpGet(`${server.clientUrl}/readyz`)).status === 200;
+      },
+      SLOW_STEP_MS,
+    );
   }
 
   #sample(): void {
