@@ -18,6 +18,7 @@ export class DirectoryUpkeep {
   readonly #context: NodeContext;
   readonly #engine: () => Engine;
   #renameMs = 0;
+  #renamed: Promise<void> = Promise.resolve();
   #checkMs: number | null = null;
 
   constructor(context: NodeContext, engine: () => Engine) {
@@ -30,7 +31,7 @@ export class DirectoryUpkeep {
     const { opened, hooks, telemetry } = this.#context;
     if (nowMs >= this.#renameMs && opened.machine.feature >= Feature.RAFT_FILE_NAMES) {
       this.#renameMs = Number.POSITIVE_INFINITY;
-      opened.home.renameLogFiles().catch(({ message: error }: Error) => {
+      this.#renamed = opened.home.renameLogFiles().catch(({ message: error }: Error) => {
         this.#renameMs = nowMs + RENAME_RETRY_MS;
         telemetry.log('warn', 'failed to rename the WAL files; retrying in a minute', {
           error,
@@ -45,6 +46,11 @@ export class DirectoryUpkeep {
       (error: Error) =>
         hooks.fatal(`cannot keep the data durable: ${error.message}`, fatalCauseOf(error)),
     );
+  }
+
+  /** Resolves when no rename is in progress. A rename uses descriptors that the log closes when it stops. */
+  get renamed(): Promise<void> {
+    return this.#renamed;
   }
 
   /** A shutdown is the last chance to write a lost file again. */

@@ -225,6 +225,7 @@ export class ConclaveNode {
     const released = within(CLOSE_MS, telemetry, stillRead, (done) => member.close(done));
     const stopped = Promise.all(attachments.map(async (one) => one.stopped?.()));
     network.close('the member is stopping');
+    await this.#parts.upkeep.renamed;
     if (abandonsData) await new Promise<void>((done) => replica.abandon(done));
     else {
       const failure = await new Promise<DiskFailure | null>((done) => replica.stop(done));
