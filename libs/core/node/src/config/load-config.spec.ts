@@ -40,7 +40,17 @@ test('a non-breaking space is named if it breaks the syntax, and is accepted in 
   expect(loadError('name:\u00a0a\nmax-txn-ops: 5\n')).toContain(
     'line 1, column 6 has a non-breaking space',
   );
-  expect(config('name: a\u00a0b\n').name).toBe('a\u00a0b');
+  expect(run('name: a\u00a0b\n')).toMatchObject({ config: { name: 'a\u00a0b' }, warnings: [] });
+});
+
+test.each([
+  { line: '\u00a0data-dir: a', column: 1 },
+  { line: 'data-dir\u00a0: a', column: 9 },
+  { line: 'data-dir: \u00a0a', column: 11 },
+])('a non-breaking space beside a key or value causes a warning ($column)', ({ line, column }) => {
+  expect(run(`name: a\n${line}\n`).warnings).toContainEqual(
+    expect.stringContaining(`line 2, column ${column} has a non-breaking space`),
+  );
 });
 
 test.each(['help', 'help-all', 'version'])('--%s applies with a config file too', (what) => {

@@ -23,7 +23,7 @@ import {
   withLogFormat,
 } from '@conclave/process';
 import { describeOddSpace, fileText } from '@conclave/base';
-import { isMap, isScalar, parseAllDocuments } from 'yaml';
+import { isMap, isScalar, parseAllDocuments, visit } from 'yaml';
 import {
   ALIASES,
   COMMON_FLAGS,
@@ -274,6 +274,14 @@ function parseYaml(text: string, warnings: string[]): Mapping | string | null {
       `config file: ${key} is set more than once; only the last value is used, so merge them`,
     );
   }
+  visit(first, {
+    // YAML strips only spaces and tabs, so any other space becomes part of the key or value.
+    Scalar(_, { type, source = '', range }) {
+      if (type !== 'PLAIN' || source === source.trim() || !range) return;
+      const cause = describeOddSpace(text, range[0], range[1]);
+      if (cause !== null) warnings.push(`config file: ${cause}`);
+    },
+  });
   try {
     const value: unknown = first.toJS() ?? {};
     return isMapping(value) ? value : null;
