@@ -11,6 +11,8 @@ class Client implements PacedTransport {
   isSuspended = false;
   suspendedMs = 0;
   served = 0;
+  /** The most calls that wait during a suspension, and are sent after it. */
+  waitingMax = 0;
   /** The longest time for which a call, and thus a renewal, was unread. */
   worstMs = 0;
   /** The arrival times of the unread calls. */
@@ -34,10 +36,13 @@ class Client implements PacedTransport {
   }
 
   send(elapsedMs: number): void {
-    if (this.isSuspended) return void (this.suspendedMs += elapsedMs);
+    this.#due += (this.perSecond * elapsedMs) / 1_000;
+    if (this.isSuspended) {
+      this.#due = Math.min(this.#due, this.waitingMax);
+      return void (this.suspendedMs += elapsedMs);
+    }
     const wasEmpty = this.#calls.length === 0;
-    for (this.#due += (this.perSecond * elapsedMs) / 1_000; this.#due >= 1; this.#due--)
-      this.#calls.push(this.#loop.nowMs);
+    for (; this.#due >= 1; this.#due--) this.#calls.push(this.#loop.nowMs);
     if (wasEmpty && this.#calls.length > 0) this.#paced.received();
   }
 
@@ -125,6 +130,25 @@ test.each([
     expect(suspended()).toBe(0);
   },
 );
+
+test('calls that have waited in their clients do not delay renewals, and each client has its turn', () => {
+  const { fleet, run } = setUp(300, 30_000);
+  for (const client of fleet) client.waitingMax = 1_000;
+  run(40_000);
+  for (const client of fleet) client.served = 0;
+  run(40_000);
+  expect(Math.max(...fleet.map((one) => one.worstMs))).toBeLessThan(RENEWAL_MARGIN_MS);
+  expect(Math.min(...fleet.map((one) => one.served))).toBeGreaterThan(500);
+});
+
+test('late reads of connections without renewals do not keep others suspended', () => {
+  const { loop, bystander, run } = setUp(100, 30_000, false);
+  run(2_000);
+  loop.input.suspensions.suspend(bystander, 100);
+  expect(bystander.isSuspended).toBe(true);
+  run(1_200);
+  expect(bystander.isSuspended).toBe(false);
+});
 
 test('a server with idle time suspends no connection', () => {
   const { loop, fleet, run } = setUp(1, 1_000);

@@ -6,10 +6,8 @@
  * already have one.
  */
 import type { InputScheduler, InputTask } from './input-scheduler.js';
-import type { Suspendable } from './suspensions.js';
+import { LATE_MS, type Suspendable } from './suspensions.js';
 
-/** Input that has waited for this long is late. A garbage collection or a burst causes less. */
-const LATE_MS = 300;
 /** One socket buffer can open a thousand watches. A call has two frames, and this many take about 10 ms. */
 export const FRAMES_PER_READ = 512;
 
@@ -49,6 +47,8 @@ export class PacedConnection implements InputTask {
     [this.#lastMs, this.#isRequesting] = [nowMs, true];
     const waits = this.#input.submit(this.#transport.address, 'read', this, nowMs);
     this.#isRequesting = false;
+    if (waits && this.#transport.isSuspendable)
+      this.#input.suspensions.waits(this.#transport, nowMs);
     return waits;
   }
 
@@ -57,7 +57,7 @@ export class PacedConnection implements InputTask {
     if (!this.#isRequesting) this.#lastMs = this.#input.nowMs;
     const isLate = this.#lastMs - this.#unreadSinceMs >= LATE_MS;
     const calls = transport.read(isLate);
-    if (this.#input.suspensions.observeRead(calls) && isLate) this.suspend(calls);
+    if (this.#input.suspensions.observeRead(transport, calls) && isLate) this.suspend(calls);
     if (transport.unread === 'none') this.#unreadSinceMs = Number.POSITIVE_INFINITY;
     else if (transport.unread === 'buffered') this.received();
     return calls;

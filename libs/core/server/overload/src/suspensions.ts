@@ -7,7 +7,12 @@ import { hostOf } from './flow.js';
 import type { LoadMeter } from './load-meter.js';
 import { OverloadReport } from './overload-report.js';
 
-/** On a busy server, each suspended connection resumes within this time, so that none is excluded. */
+/** Input that has waited for this long is late. A garbage collection or a burst causes less. */
+export const LATE_MS = 300;
+/**
+ * On a busy server, each suspended connection resumes within this time, so that none is excluded. It then
+ * sends all its waiting calls at once, so the round pauses while a read that may contain a renewal is late.
+ */
 const ROUND_MS = 10_000;
 /** If fewer are suspended, the load has another cause, so one resumes each second. */
 const ROUND_CONNECTIONS_MIN = 10;
@@ -27,6 +32,8 @@ export class Suspensions {
   readonly #schedulePoll: () => void;
   /** Oldest first, each with the calls of its last read. */
   readonly #suspended = new Map<Suspendable, number>();
+  /** The suspendable connections that wait for a read, oldest first, each with the start of its wait. */
+  readonly #unread = new Map<Suspendable, number>();
   /** The connections that resume in this period, and those of them that use idle time. */
   #resuming = 0;
   #spare = 0;
@@ -44,11 +51,17 @@ export class Suspensions {
     return this.#suspended.size > 0 || this.#report.isOverloaded;
   }
 
+  /** Reports that a connection with renewals waits for a read. */
+  waits(connection: Suspendable, nowMs: number): void {
+    this.#unread.set(connection, nowMs);
+  }
+
   /**
    * Records a read, and returns whether it is large enough to be a cause of a backlog. Any connection can
    * suffer from one.
    */
-  observeRead(calls: number): boolean {
+  observeRead(connection: Suspendable, calls: number): boolean {
+    this.#unread.delete(connection);
     const isLarge = calls >= Math.max(CALLS_MIN, this.#meanCalls / 2);
     if (calls > 0) this.#meanCalls += (calls - this.#meanCalls) / MEAN_READS;
     return isLarge;
@@ -64,6 +77,7 @@ export class Suspensions {
 
   closed(connection: Suspendable): void {
     this.#suspended.delete(connection);
+    this.#unread.delete(connection);
   }
 
   /** Resumes the connections that are due. */
@@ -72,7 +86,9 @@ export class Suspensions {
     const { size } = this.#suspended;
     this.#peak = size === 0 ? 0 : Math.max(this.#peak, size, ROUND_CONNECTIONS_MIN);
     this.#spare = this.#meter.isBusy ? 0 : Math.min(size, 2 * this.#spare + 1);
-    this.#resuming = (this.#resuming % 1) + this.#spare + (this.#peak * elapsedMs) / ROUND_MS;
+    const [unreadSinceMs = nowMs] = this.#unread.values();
+    const due = nowMs - unreadSinceMs < LATE_MS ? (this.#peak * elapsedMs) / ROUND_MS : 0;
+    this.#resuming = (this.#resuming % 1) + this.#spare + due;
     let left = this.#resuming;
     for (const [connection, calls] of this.#suspended) {
       const host = hostOf(connection.address);
