@@ -150,6 +150,23 @@ test('late reads of connections without renewals do not keep others suspended', 
   expect(bystander.isSuspended).toBe(false);
 });
 
+test('late reads that no suspension reduces keep a connection suspended for a limited time', () => {
+  const { loop, fleet, bystander, run } = setUp(100, 30_000);
+  // The messages of open streams are not calls.
+  for (const client of fleet) {
+    const read = client.read.bind(client);
+    client.read = () => {
+      read();
+      return 0;
+    };
+  }
+  run(2_000);
+  loop.input.suspensions.suspend(bystander, 100);
+  run(7_000);
+  expect(bystander.suspendedMs).toBeGreaterThan(2_000);
+  expect(bystander.isSuspended).toBe(false);
+});
+
 test('a server with idle time suspends no connection', () => {
   const { loop, fleet, run } = setUp(1, 1_000);
   run(1_000);

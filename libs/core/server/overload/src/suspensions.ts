@@ -9,11 +9,14 @@ import { OverloadReport } from './overload-report.js';
 
 /** Input that has waited for this long is late. A garbage collection or a burst causes less. */
 export const LATE_MS = 300;
-/**
- * On a busy server, each suspended connection resumes within this time, so that none is excluded. It then
- * sends all its waiting calls at once, so the round pauses while a read that may contain a renewal is late.
- */
+/** On a busy server, the suspended connections resume in a round of this time, so that none is excluded. */
 const ROUND_MS = 10_000;
+/**
+ * The time of a round while the read of a suspendable connection is late. A connection that resumes sends all
+ * its waiting calls at once, and renewals wait behind them. A client's calls wait for about 10 s, including
+ * retries, so this round admits a sixth of them.
+ */
+const SLOW_ROUND_MS = 60_000;
 /** If fewer are suspended, the load has another cause, so one resumes each second. */
 const ROUND_CONNECTIONS_MIN = 10;
 /** A read with fewer calls saves too little to suspend its connection. */
@@ -51,7 +54,7 @@ export class Suspensions {
     return this.#suspended.size > 0 || this.#report.isOverloaded;
   }
 
-  /** Reports that a connection with renewals waits for a read. */
+  /** Reports that a suspendable connection waits for a read. */
   waits(connection: Suspendable, nowMs: number): void {
     this.#unread.set(connection, nowMs);
   }
@@ -87,8 +90,8 @@ export class Suspensions {
     this.#peak = size === 0 ? 0 : Math.max(this.#peak, size, ROUND_CONNECTIONS_MIN);
     this.#spare = this.#meter.isBusy ? 0 : Math.min(size, 2 * this.#spare + 1);
     const [unreadSinceMs = nowMs] = this.#unread.values();
-    const due = nowMs - unreadSinceMs < LATE_MS ? (this.#peak * elapsedMs) / ROUND_MS : 0;
-    this.#resuming = (this.#resuming % 1) + this.#spare + due;
+    const roundMs = nowMs - unreadSinceMs < LATE_MS ? ROUND_MS : SLOW_ROUND_MS;
+    this.#resuming = (this.#resuming % 1) + this.#spare + (this.#peak * elapsedMs) / roundMs;
     let left = this.#resuming;
     for (const [connection, calls] of this.#suspended) {
       const host = hostOf(connection.address);
