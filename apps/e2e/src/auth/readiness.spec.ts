@@ -7,6 +7,7 @@ import {
   TestCluster,
   etcdctl,
 } from '../testing/cluster/cluster.js';
+import { haveEpochs } from '../testing/cluster/membership.js';
 import {
   RELEASE_0_1,
   OLDEST_REVERSIBLE_RELEASE,
@@ -69,13 +70,17 @@ sampledEach<Release>(testWithCommits(RELEASE_0_2, ...OLDER), [RELEASE_0_2], OLDE
 test('without a quorum, it serves only a gateway that has never seen authentication', async () => {
   cluster = await TestCluster.start({ members: 3, gateways: 1, flags: ['--bcrypt-cost=4'] });
   const [gateway] = cluster.gateways as [GatewaySlot];
+  // Otherwise, the gateway could ignore the member for its unknown timeline.
+  await haveEpochs(cluster.members);
   const [member, ...others] = await missAuthentication();
   expect(await read(gateway, '30s')).toContain('user name is empty');
   // A member that stops sends a last report.
   for (const { process } of others) await process.stop('SIGTERM');
   cluster.startMember(member, ['--election-timeout=500']);
   await until('it serves gateways', () => member.process.output.includes('found no leader'));
-  await until('the gateway ignores it', () => gateway.process.output.includes('ignoring a member'));
+  await until('the gateway ignores it', () =>
+    gateway.process.output.includes('enabling of authentication'),
+  );
   const uninformed = await cluster.newGateway('gateway');
   const [known, unknown] = await Promise.all([read(gateway, '2s'), read(uninformed, '30s')]);
   expect([known.includes('secret'), unknown]).toEqual([false, 'key\nsecret\n']);

@@ -6,7 +6,7 @@ import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import type { RangeResponse } from '@conclave/wire';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { conclavectl } from '../testing/cluster/membership.js';
+import { conclavectl, haveEpochs } from '../testing/cluster/membership.js';
 import { healthy, httpGet, until } from '../testing/process.js';
 
 const exhaustiveTest = exhaustiveOnly(test);
@@ -19,15 +19,6 @@ afterEach(async () => cluster?.stop());
 async function start(members: readonly MemberSlot[], flags: string[] = []): Promise<void> {
   for (const member of members) cluster.startMember(member, flags);
   for (const member of members) await healthy(member);
-}
-
-/** A new cluster starts its first epoch a moment after its last member is ready. */
-async function haveEpochs(members: readonly MemberSlot[]): Promise<void> {
-  for (const { peerUrl } of members) {
-    await until('the first epoch', async () =>
-      (await httpGet(`${peerUrl}/debug/recovery`)).body.includes('"epochs":[{'),
-    );
-  }
 }
 
 async function stop(members: readonly MemberSlot[]): Promise<void> {

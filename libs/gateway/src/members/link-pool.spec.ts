@@ -26,10 +26,12 @@ class PoolFixture {
   readonly usable = new Set<number>();
   /** The last member list that the router received. */
   list: MembersFrame['members'] = [];
+  readonly messages: string[] = [];
 
   constructor(ids: Readonly<Record<string, bigint>>, ...seeds: readonly string[]) {
     this.#ids = new Map(Object.entries(ids));
-    const ports = { clock: this.clock, probe: NO_PROBE, dial: this.#dial };
+    const log = (_level: string, message: string): void => void this.messages.push(message);
+    const ports = { clock: this.clock, probe: { ...NO_PROBE, log }, dial: this.#dial };
     this.pool = new LinkPool({ orphanMs: ORPHAN_MS }, ports, seeds, {
       linkUp: ({ linkId }) => void this.routed.add(linkId),
       linkDown: (linkId) => expect(this.routed.delete(linkId)).toBe(true),
@@ -109,13 +111,13 @@ class PoolFixture {
     this.clock.run(1_000);
   }
 
-  /** Makes the member at `url` report a leader in the epoch `id`, or without an epoch if that is 0. */
-  reportEpoch(url: string, id: number): void {
+  /** Makes the member at `url` report its leader in the epoch `id`, or without an epoch if that is 0. */
+  reportEpoch(url: string, id: number, leaderId = 1n): void {
     const timeline = { origin: id && 1, appliedIndex: 9, epochs: id ? [{ index: 5, id }] : [] };
     const ids = [...new Set(this.#ids.values())];
     const members = ids.map((one) => ({ id: one, name: url, linkUrls: [], learner: false }));
     const applied = { appliedTerm: 3, appliedIndex: 9, timeline };
-    this.#links.get(url)?.members({ type: 'members', term: 3, leaderId: 1n, ...applied, members });
+    this.#links.get(url)?.members({ type: 'members', term: 3, leaderId, ...applied, members });
     this.clock.run(1_000);
   }
 
@@ -306,4 +308,16 @@ test('a change of the timeline ends the use of the previous one at once', () => 
   expect(others).toEqual([]);
   fixture.reportEpoch('a', 7);
   expect([...fixture.usable]).toEqual([...fixture.routed].filter((id) => id !== stranger));
+});
+
+test('logs once that it ignores a member without an epoch, and only if no member has a leader', () => {
+  const fixture = new PoolFixture({ a: 1n, b: 2n }, 'a', 'b');
+  const logged = (): string[] => fixture.messages.filter((text) => text.startsWith('ignoring'));
+  fixture.reportEpoch('a', 7);
+  fixture.reportEpoch('b', 0, 0n);
+  expect(logged()).toEqual([]);
+  fixture.stop('a');
+  fixture.reportEpoch('b', 0, 0n);
+  fixture.reportEpoch('b', 0, 0n);
+  expect(logged()).toEqual([expect.stringContaining('until it has a leader')]);
 });

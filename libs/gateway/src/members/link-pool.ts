@@ -377,6 +377,7 @@ export class LinkPool {
     this.#linked.set(memberId, linkId);
     let wasServed = true;
     let wasExcluded = false;
+    let isUnknownLogged = false;
     let isParked = false;
     let isCleared = false;
     let priorities: MembersFrame['priorities'];
@@ -388,7 +389,10 @@ export class LinkPool {
         priorities = received.priorities ?? priorities;
         revocations = received.revocations ?? revocations;
         const isServed = this.#isServed(linkId, endpoint, received, incarnation);
-        if (isServed === 'unknown') return true;
+        if (isServed === 'unknown') {
+          isUnknownLogged ||= this.#logUnknown(id, url, received);
+          return true;
+        }
         if (wasServed && !isServed) {
           this.#logIgnored(id, url);
           // A clone has the ID of the real member, which must be able to connect.
@@ -445,6 +449,18 @@ export class LinkPool {
         'if the gateway then logs that the cluster has continued, it needs no restart, but some clients do; otherwise ' +
         'run `conclavectl doctor`; to serve that timeline and lose the later writes, restart the gateway',
     });
+  }
+
+  /** Returns true if it has logged. It is silent while there is a leader, which ends the wait. */
+  #logUnknown(id: string, url: string, { leaderId }: MembersFrame): boolean {
+    const { clock, probe } = this.#ports;
+    if (leaderId !== 0n || this.#timeline.hasLeader(clock.monotonicMs())) return false;
+    probe.log('warn', 'ignoring a member until it has a leader, because its timeline is unknown', {
+      'member-id': id,
+      url,
+      advice: 'start the other members, or run `conclavectl doctor`',
+    });
+    return true;
   }
 
   #isServed(

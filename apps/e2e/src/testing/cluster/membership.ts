@@ -1,7 +1,7 @@
 /** Helpers for tests that change the membership. */
 import { type MemberSlot, type TestCluster, etcdctl } from './cluster.js';
 import { Writer, hashesAt, missingWrites } from './load.js';
-import { type CommandResult, healthy, runApp, until } from '../process.js';
+import { type CommandResult, healthy, httpGet, runApp, until } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
 
 export const EXISTING = ['--initial-cluster-state', 'existing'] as const;
@@ -16,6 +16,15 @@ export function conclavectl(
 
 export function address(member: Pick<MemberSlot, 'clientUrl'>): string {
   return member.clientUrl.replace('http://', '');
+}
+
+/** A new cluster starts its first epoch a moment after its last member is ready. */
+export async function haveEpochs(members: readonly MemberSlot[]): Promise<void> {
+  for (const { peerUrl } of members) {
+    await until('the first epoch', async () =>
+      (await httpGet(`${peerUrl}/debug/recovery`)).body.includes('"epochs":[{'),
+    );
+  }
 }
 
 /** Returns the member IDs in etcdctl's format, keyed by name, or by peer URL if not started. */
