@@ -17,7 +17,7 @@ const ROUND_MS = 10_000;
  * retries, so this round admits a sixth of them.
  */
 const SLOW_ROUND_MS = 60_000;
-/** If fewer are suspended, the load has another cause, so one resumes each second. */
+/** If fewer are suspended, the load has another cause, so they resume at the rate of this many. */
 const ROUND_CONNECTIONS_MIN = 10;
 /** A read with fewer calls saves too little to suspend its connection. */
 const CALLS_MIN = 3;
