@@ -488,3 +488,15 @@ describe('--initial, if a role has existed before', () => {
     expect(problems[0]).toContain('in the file. Hint: ');
   });
 });
+
+test('a non-breaking space at the end of a value is named, whether or not the file applies', async () => {
+  await store.load(EMPTY);
+  expect(await apply('users:\n  ann: { roles: [root\u00a0] }\n')).toMatchObject({
+    code: 3,
+    err: expect.stringContaining('line 2, column 22 has a non-breaking space'),
+  });
+  expect(await apply('keys:\n  a: b\u00a0\n')).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('Warning: line 2, column 7 has a non-breaking space'),
+  });
+});

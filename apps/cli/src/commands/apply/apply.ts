@@ -45,8 +45,9 @@ async function apply(context: NativeContext): Promise<void> {
     ...(await checkRootAccess(context, wanted, plan.state)),
     ...checkQuotas(wanted, plan.state, prunes),
   ];
-  if (problems.length > 0) throw invalid(file, problems);
-  for (const warning of plan.warnings) context.err.print(`Warning: ${warning}`);
+  const { warnings = [] } = wanted;
+  if (problems.length > 0) throw invalid(file, [...problems, ...warnings]);
+  for (const warning of [...warnings, ...plan.warnings]) context.err.print(`Warning: ${warning}`);
   if (isDryRun) for (const { text } of plan.changes) out.print(text);
   else if (!(await execute(context, file, wanted, plan, options))) return;
   for (const line of summary(wanted, plan, isDryRun)) out.print(line);

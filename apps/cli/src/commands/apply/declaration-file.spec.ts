@@ -20,6 +20,29 @@ test('a non-breaking space that breaks the syntax is named', () => {
   ]);
 });
 
+test.each([
+  { text: 'authentication:\u00a0true', at: 'line 1, column 16' },
+  { text: 'authentication: true\u00a0', at: 'line 1, column 21' },
+  { text: 'keys:\n\u00a0\u00a0a: b', at: 'line 2, column 1' },
+  { text: 'keys:\n  a:\u00a0b', at: 'line 2, column 5' },
+])('an invalid field names a non-breaking space that causes it ($at)', ({ text, at }) => {
+  expect(parse(text)).toContainEqual(expect.stringContaining(`${at} has a non-breaking space`));
+});
+
+test('a non-breaking space causes no warning in quotes or between words', () => {
+  expect(parse('keys:\n  a: "\u00a0"\n  b: 10\u00a0km\n')).toEqual({
+    keys: new Map([
+      ['a', '\xc2\xa0'],
+      ['b', '10\xc2\xa0km'],
+    ]),
+  });
+});
+
+test('a file has at most 10 warnings', () => {
+  const lines = Array.from({ length: 11 }, (_, i) => `  k${i}: v\u00a0\n`);
+  expect(parse(`keys:\n${lines.join('')}`)).toHaveProperty('warnings.length', 10);
+});
+
 test('values keep their text, and root always has its role', () => {
   const text =
     '\ufeffusers:\r\n  root: { passwordFile: secret }\r\n  ann:\r\nkeys: { a: 1.10, b: no, 007: "", __proto__: 0x1f }';

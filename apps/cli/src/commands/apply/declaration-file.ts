@@ -44,7 +44,8 @@ export function parseDeclaration(
 ): Declaration | string[] {
   const result = parse(bytes, readFile);
   if (typeof result === 'string') return [result];
-  return result.errors.length > 0 ? result.errors : result.declaration;
+  const { errors, declaration } = result;
+  return errors.length > 0 ? [...errors, ...(declaration.warnings ?? [])] : declaration;
 }
 
 /** Returns the users' names, or a syntax error. An invalid field must not prevent a revocation. */
@@ -60,20 +61,23 @@ function parse(
   if (bytes.length > FILE_BYTES_MAX) return 'the file exceeds 16 MiB';
   const file = fileText(bytes);
   if (!file.ok) return file.reason;
-  let root: unknown;
+  let root, warnings;
   try {
-    root = readYaml(file.text);
+    ({ root, warnings } = readYaml(file.text));
   } catch (error) {
     return failureText(error);
   }
   if (!(root instanceof Map))
-    return 'the file must contain a mapping, such as "authentication: true"';
+    return ['the file must contain a mapping, such as "authentication: true"', ...warnings].join(
+      '; ',
+    );
   // As in a Compose file, such fields only hold anchors.
   for (const name of root.keys()) if (String(name).startsWith('x-')) root.delete(name);
   // An editor or a linter may have added comments or `---` above that line.
   const header = file.text.split(/^[^#\s-]/m, 1)[0] ?? '';
   const reader = new Reader(readFile, header.includes(LEGACY_EXPORT_LINE));
-  return { declaration: reader.declaration(root), errors: reader.errors };
+  const declaration = { ...reader.declaration(root), ...(warnings.length > 0 && { warnings }) };
+  return { declaration, errors: reader.errors };
 }
 
 /** Each method records an error under `at`, the path in the file, and returns a placeholder. */
@@ -281,7 +285,9 @@ export function formatDeclaration({
   users,
   quotas,
   keys,
-}: { [K in Exclude<keyof Declaration, 'isLegacyExport'>]: NonNullable<Declaration[K]> }): string {
+}: {
+  [K in Exclude<keyof Declaration, 'isLegacyExport' | 'warnings'>]: NonNullable<Declaration[K]>;
+}): string {
   const scalar = (text: ByteString): string | Buffer => {
     const bytes = Buffer.from(fromByteString(text));
     return isUtf8(bytes) ? bytes.toString() : bytes;

@@ -5,7 +5,7 @@
  * A mapping becomes a `Map`. Every scalar is text or bytes, so that `1.10` stays `1.10`, with two exceptions:
  * a value that is left blank is `null`, and a value that is written as `null` or `~` is `undefined`.
  */
-import { describeOddSpace, escapeText } from '@conclave/base';
+import { describeOddSeparator, describeOddSpace, escapeText } from '@conclave/base';
 import {
   type CST,
   Composer,
@@ -27,9 +27,10 @@ const DEPTH_MAX = 32;
 /** The limit with all aliases expanded. A node counts as `NODE_SIZE` plus the length of its text. */
 const EXPANDED_SIZE_MAX = 4 * FILE_BYTES_MAX;
 const NODE_SIZE = 64;
+const WARNINGS_MAX = 10;
 
 /** Throws an error whose message is meant for the user. */
-export function readYaml(text: string): unknown {
+export function readYaml(text: string): { root: unknown; warnings: string[] } {
   const lines = new LineCounter();
   const composer = new Composer({ schema: 'failsafe', customTags: ['binary'], uniqueKeys: false });
   // The library has no option to limit its errors, and a stack trace for each token would exhaust the heap.
@@ -52,7 +53,8 @@ export function readYaml(text: string): unknown {
   }
   if (second !== undefined)
     throw new Error('the file must contain one YAML document; remove the --- between its sections');
-  return new NodeConverter(lines).value(document?.contents ?? null);
+  const converter = new NodeConverter(text, lines);
+  return { root: converter.value(document?.contents ?? null), warnings: converter.warnings };
 }
 
 function errorAt(lines: LineCounter, offset: number, problem: string): Error {
@@ -82,11 +84,14 @@ function plainText(node: ParsedNode | null): string | null {
 }
 
 class NodeConverter {
+  readonly warnings: string[] = [];
+  readonly #text: string;
   readonly #lines: LineCounter;
   readonly #anchors = new Map<string, { value: unknown; size: number }>();
   #size = 0;
 
-  constructor(lines: LineCounter) {
+  constructor(text: string, lines: LineCounter) {
+    this.#text = text;
     this.#lines = lines;
   }
 
@@ -111,6 +116,8 @@ class NodeConverter {
       return value;
     }
     this.#size += node.source.length;
+    const warning = this.warnings.length < WARNINGS_MAX && describeOddSeparator(this.#text, node);
+    if (warning) this.warnings.push(warning);
     const text = plainText(node);
     if (text === '') return null;
     return /^(~|null|Null|NULL)$/.test(text ?? '') ? undefined : node.value;

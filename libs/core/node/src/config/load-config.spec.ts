@@ -53,6 +53,21 @@ test.each([
   );
 });
 
+test.each([
+  { text: 'name:\u00a0a', error: 'must contain a mapping', at: 'line 1, column 6' },
+  { text: 'client-cert-auth: true\u00a0', error: 'parse error', at: 'line 1, column 23' },
+  {
+    text: 'listen-client-urls: https://localhost:1\nclient-transport-security:\n\u00a0auto-tls: true',
+    error: 'must be provided',
+    at: 'line 3, column 1',
+  },
+])('the error "$error" names a non-breaking space that causes it', ({ text, error, at }) => {
+  const message = loadError(text);
+  expect(message).toContain(error);
+  expect(message).toContain(`warning: config file: ${at} has a non-breaking space`);
+  expect(message).not.toContain('using the defaults');
+});
+
 test.each(['help', 'help-all', 'version'])('--%s applies with a config file too', (what) => {
   expect(load('name: a', [`--${what}`])).toEqual({ type: 'show', what });
 });

@@ -22,7 +22,7 @@ import {
   showRequest,
   withLogFormat,
 } from '@conclave/process';
-import { describeOddSpace, fileText } from '@conclave/base';
+import { describeOddSeparator, describeOddSpace, fileText } from '@conclave/base';
 import { isMap, isScalar, parseAllDocuments, visit } from 'yaml';
 import {
   ALIASES,
@@ -122,8 +122,13 @@ function finish<Added>(parsed: SettingsResult, optional: OptionalConfig<Added>):
   const own = buildConfig(parsed.settings, problems);
   const config = Object.freeze({ ...own, ...optional.read(own, parsed.settings, problems.errors) });
   if (problems.errors.length === 0) return { type: 'run', config, warnings: problems.warnings };
-  const text = problems.errors.map((error) => `error verifying flags, ${error}`).join('\n');
-  return configError(`${text}\n${SEE_HELP}`, 1);
+  const errors = problems.errors.map((error) => `error verifying flags, ${error}`);
+  return configError(`${withWarnings(errors, parsed.warnings)}\n${SEE_HELP}`, 1);
+}
+
+/** A warning, such as one about an ignored key, often explains an error. */
+function withWarnings(errors: readonly string[], warnings: readonly string[]): string {
+  return [...errors, ...warnings.map((warning) => `warning: ${warning}`)].join('\n');
 }
 
 const CONFIG_FILE = defineFlags([
@@ -209,8 +214,10 @@ export function parseConfigFile(
   const warnings: string[] = [];
   const document = parseYaml(file.text, warnings);
   if (typeof document === 'string') return fail(`cannot parse the config file: ${document}`);
-  if (document === null)
-    return fail('the config file must contain a mapping of flag names to values');
+  if (document === null) {
+    const error = 'the config file must contain a mapping of flag names to values';
+    return fail(withWarnings([error], warnings));
+  }
   const settings = new Map<string, string>();
   const errors: string[] = [];
   for (const [key, value] of flattenSections(document)) {
@@ -230,10 +237,14 @@ export function parseConfigFile(
       warnings.push(`config file: unknown key ${key} is ignored${hint}`);
     }
   }
+  if (errors.length > 0)
+    return withLogFormat(
+      configError(withWarnings(errors, warnings), 1),
+      settings.get('log-format'),
+    );
   if (settings.size === 0) warnings.push('config file: no settings found; using the defaults');
   defaultAdvertiseClientUrls(settings, warnings);
-  if (errors.length === 0) return { type: 'read', settings, warnings };
-  return withLogFormat(configError(errors.join('\n'), 1), settings.get('log-format'));
+  return { type: 'read', settings, warnings };
 }
 
 /**
@@ -275,10 +286,8 @@ function parseYaml(text: string, warnings: string[]): Mapping | string | null {
     );
   }
   visit(first, {
-    // YAML strips only spaces and tabs, so any other space becomes part of the key or value.
-    Scalar(_, { type, source = '', range }) {
-      if (type !== 'PLAIN' || source === source.trim() || !range) return;
-      const cause = describeOddSpace(text, range[0], range[1]);
+    Scalar(_, node) {
+      const cause = describeOddSeparator(text, node);
       if (cause !== null) warnings.push(`config file: ${cause}`);
     },
   });
