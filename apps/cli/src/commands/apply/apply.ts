@@ -47,7 +47,8 @@ async function apply(context: NativeContext): Promise<void> {
   ];
   const { warnings = [] } = wanted;
   if (problems.length > 0) throw invalid(file, [...problems, ...warnings]);
-  for (const warning of [...warnings, ...plan.warnings]) context.err.print(`Warning: ${warning}`);
+  for (const line of warnings) context.err.print(line);
+  for (const warning of plan.warnings) context.err.print(`Warning: ${warning}`);
   if (isDryRun) for (const { text } of plan.changes) out.print(text);
   else if (!(await execute(context, file, wanted, plan, options))) return;
   for (const line of summary(wanted, plan, isDryRun)) out.print(line);

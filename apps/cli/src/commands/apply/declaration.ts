@@ -51,7 +51,7 @@ export interface Quota {
 export interface Declaration {
   /** Release 0.4.0 exported the file, so `keepPassword` is true by default. */
   readonly isLegacyExport?: boolean;
-  /** Probable mistakes in the file's text. */
+  /** Lines to print about probable mistakes in the file's text. */
   readonly warnings?: readonly string[];
   readonly authentication?: boolean | undefined;
   readonly roles?: ReadonlyMap<string, readonly Permission[]> | undefined;

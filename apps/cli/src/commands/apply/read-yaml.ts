@@ -5,7 +5,12 @@
  * A mapping becomes a `Map`. Every scalar is text or bytes, so that `1.10` stays `1.10`, with two exceptions:
  * a value that is left blank is `null`, and a value that is written as `null` or `~` is `undefined`.
  */
-import { describeOddSeparator, describeOddSpace, escapeText } from '@conclave/base';
+import {
+  ODD_SEPARATORS_MAX,
+  describeOddSeparator,
+  describeOddSpace,
+  escapeText,
+} from '@conclave/base';
 import {
   type CST,
   Composer,
@@ -27,7 +32,6 @@ const DEPTH_MAX = 32;
 /** The limit with all aliases expanded. A node counts as `NODE_SIZE` plus the length of its text. */
 const EXPANDED_SIZE_MAX = 4 * FILE_BYTES_MAX;
 const NODE_SIZE = 64;
-const WARNINGS_MAX = 10;
 
 /** Throws an error whose message is meant for the user. */
 export function readYaml(text: string): { root: unknown; warnings: string[] } {
@@ -116,8 +120,9 @@ class NodeConverter {
       return value;
     }
     this.#size += node.source.length;
-    const warning = this.warnings.length < WARNINGS_MAX && describeOddSeparator(this.#text, node);
-    if (warning) this.warnings.push(warning);
+    const warning =
+      this.warnings.length < ODD_SEPARATORS_MAX && describeOddSeparator(this.#text, node);
+    if (warning) this.warnings.push(`Warning: ${warning}`);
     const text = plainText(node);
     if (text === '') return null;
     return /^(~|null|Null|NULL)$/.test(text ?? '') ? undefined : node.value;

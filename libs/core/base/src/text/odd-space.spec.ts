@@ -16,6 +16,7 @@ function separatorIn(scalar: string, type = 'PLAIN'): string | null {
 test.each([
   { scalar: '\u00a0a', at: 'line 1, column 4' },
   { scalar: 'a\u00a0b\u00a0', at: 'line 1, column 7' },
+  { scalar: 'abcd\u00a0\u00a0', at: 'line 1, column 8' },
   { scalar: 'a\u200b', at: 'line 1, column 5' },
   { scalar: 'a:\u00a0b', at: 'line 1, column 6' },
   { scalar: '-\u00a0a', at: 'line 1, column 5' },

@@ -1,7 +1,12 @@
 /** Finds the characters that look like a space, which text from a web page or a word processor often has. */
 const ODD_SPACE = /(?! )[\p{Zs}\u200b\u2060]/u;
-/** One where YAML expects a space: at either end of a line, after `:` or `-`, or before `#`. */
-const SEPARATOR = new RegExp(`${ODD_SPACE.source}(?:(?<=(?:^ *-?|:).)|(?=$|#))`, 'mu');
+/** Such a character (`_`) at either end of a line, after `:` or a leading `-`, or before `#`. */
+const SEPARATOR = new RegExp(
+  '_(?<=(?:^ *-?|:).)|(?<!_)_+(?=$|#)'.replaceAll('_', `(?:${ODD_SPACE.source})`),
+  'mu',
+);
+/** The limit for one file, because finding a position takes linear time. */
+export const ODD_SEPARATORS_MAX = 10;
 
 /**
  * Describes the first one in the lines of `text[start, end]`, where a parser has reported an error. Returns

@@ -68,6 +68,15 @@ test.each([
   expect(message).not.toContain('using the defaults');
 });
 
+test.each(['max-txn-ops: many', 'initial-cluster: other=http://localhost:1'])(
+  'the error for "%s" omits an unknown key, which may contain a password',
+  (line) => {
+    const message = loadError(`{ discovery-password:\u00a0secret, ${line} }`);
+    expect(message).toContain('line 1, column 22 has a non-breaking space');
+    expect(message).not.toContain('secret');
+  },
+);
+
 test.each(['help', 'help-all', 'version'])('--%s applies with a config file too', (what) => {
   expect(load('name: a', [`--${what}`])).toEqual({ type: 'show', what });
 });

@@ -22,7 +22,12 @@ import {
   showRequest,
   withLogFormat,
 } from '@conclave/process';
-import { describeOddSeparator, describeOddSpace, fileText } from '@conclave/base';
+import {
+  ODD_SEPARATORS_MAX,
+  describeOddSeparator,
+  describeOddSpace,
+  fileText,
+} from '@conclave/base';
 import { isMap, isScalar, parseAllDocuments, visit } from 'yaml';
 import {
   ALIASES,
@@ -43,6 +48,9 @@ export interface OptionalConfig<Added> {
   /** Reads those flags, and validates the values in `config` that only a feature can interpret. */
   read(config: NodeConfig, settings: Settings, errors: string[]): Added;
 }
+
+/** `oddSpaces` are the warnings that may explain a later error. They contain no text from the file. */
+type NodeSettings = SettingsResult & { readonly oddSpaces?: readonly string[] };
 
 const SEE_HELP = "See 'conclave-node --help'.";
 
@@ -74,7 +82,7 @@ export function readNodeSettings(
   args: readonly string[],
   environment: Environment,
   optional: readonly FlagGroup[],
-): SettingsResult {
+): NodeSettings {
   const file = configFilePath(args, environment);
   const table = { ...FLAG_TABLE, flags: flagGroups(optional).flatMap(([, group]) => group) };
   return file === null
@@ -96,13 +104,13 @@ function flagName(arg: string): string[] {
 }
 
 /** Unlike other flags, this one applies with a file too, because ignoring it would start the member. */
-function withDryRun(result: SettingsResult, args: readonly string[]): SettingsResult {
+function withDryRun(result: NodeSettings, args: readonly string[]): NodeSettings {
   const isSet = args.some((arg) => /^--?dry-run(=(true|t|1))?$/i.test(arg));
   if (result.type !== 'read' || !isSet) return result;
   return { ...result, settings: new Map([...result.settings, ['dry-run', 'true']]) };
 }
 
-function readFile(file: string, table: ServerFlagTable): SettingsResult {
+function readFile(file: string, table: ServerFlagTable): NodeSettings {
   try {
     return parseConfigFile(readFileSync(file), table);
   } catch (error) {
@@ -111,7 +119,7 @@ function readFile(file: string, table: ServerFlagTable): SettingsResult {
   }
 }
 
-function finish<Added>(parsed: SettingsResult, optional: OptionalConfig<Added>): LoadResult<Added> {
+function finish<Added>(parsed: NodeSettings, optional: OptionalConfig<Added>): LoadResult<Added> {
   if (parsed.type === 'show') return parsed;
   if (parsed.type === 'error') {
     // etcd prints its usage here, about 300 lines in which the error is hard to find.
@@ -123,11 +131,10 @@ function finish<Added>(parsed: SettingsResult, optional: OptionalConfig<Added>):
   const config = Object.freeze({ ...own, ...optional.read(own, parsed.settings, problems.errors) });
   if (problems.errors.length === 0) return { type: 'run', config, warnings: problems.warnings };
   const errors = problems.errors.map((error) => `error verifying flags, ${error}`);
-  return configError(`${withWarnings(errors, parsed.warnings)}\n${SEE_HELP}`, 1);
+  return configError(`${withWarnings(errors, parsed.oddSpaces)}\n${SEE_HELP}`, 1);
 }
 
-/** A warning, such as one about an ignored key, often explains an error. */
-function withWarnings(errors: readonly string[], warnings: readonly string[]): string {
+function withWarnings(errors: readonly string[], warnings: readonly string[] = []): string {
   return [...errors, ...warnings.map((warning) => `warning: ${warning}`)].join('\n');
 }
 
@@ -208,15 +215,16 @@ type Mapping = Readonly<Record<string, unknown>>;
 export function parseConfigFile(
   bytes: Uint8Array,
   table: ServerFlagTable = FLAG_TABLE,
-): SettingsResult {
+): NodeSettings {
   const file = fileText(bytes);
   if (!file.ok) return fail(`cannot read the config file: ${file.reason}`);
   const warnings: string[] = [];
-  const document = parseYaml(file.text, warnings);
+  const oddSpaces: string[] = [];
+  const document = parseYaml(file.text, warnings, oddSpaces);
   if (typeof document === 'string') return fail(`cannot parse the config file: ${document}`);
   if (document === null) {
     const error = 'the config file must contain a mapping of flag names to values';
-    return fail(withWarnings([error], warnings));
+    return fail(withWarnings([error], oddSpaces));
   }
   const settings = new Map<string, string>();
   const errors: string[] = [];
@@ -239,12 +247,12 @@ export function parseConfigFile(
   }
   if (errors.length > 0)
     return withLogFormat(
-      configError(withWarnings(errors, warnings), 1),
+      configError(withWarnings(errors, oddSpaces), 1),
       settings.get('log-format'),
     );
   if (settings.size === 0) warnings.push('config file: no settings found; using the defaults');
   defaultAdvertiseClientUrls(settings, warnings);
-  return { type: 'read', settings, warnings };
+  return { type: 'read', settings, warnings: [...oddSpaces, ...warnings], oddSpaces };
 }
 
 /**
@@ -267,7 +275,7 @@ function fail(text: string): SettingsResult {
  * Parses only the first document, as etcd does. Returns an error message for invalid YAML, or null
  * if the document is not a mapping.
  */
-function parseYaml(text: string, warnings: string[]): Mapping | string | null {
+function parseYaml(text: string, warnings: string[], oddSpaces: string[]): Mapping | string | null {
   const documents = parseAllDocuments(text, { merge: true, uniqueKeys: false });
   const first = documents[0];
   if (first === undefined) return {};
@@ -287,8 +295,8 @@ function parseYaml(text: string, warnings: string[]): Mapping | string | null {
   }
   visit(first, {
     Scalar(_, node) {
-      const cause = describeOddSeparator(text, node);
-      if (cause !== null) warnings.push(`config file: ${cause}`);
+      const cause = oddSpaces.length < ODD_SEPARATORS_MAX && describeOddSeparator(text, node);
+      if (cause) oddSpaces.push(`config file: ${cause}`);
     },
   });
   try {
