@@ -60,10 +60,12 @@ linuxOnly(test).each([
   [500, true],
   [100, false],
 ])('reads its own %d MiB at /proc/self, which is valid in any PID namespace', (mib, isExceeded) => {
+  const { readFileSync } = fs;
+  // Other files must remain readable, because Node.js loads `koffi` through this function.
   const read = jest
     .spyOn(fs, 'readFileSync')
-    .mockImplementation((file) =>
-      file === '/proc/self/status' ? `RssAnon: ${mib * 1024} kB` : '',
+    .mockImplementation((file, options) =>
+      file === '/proc/self/status' ? `RssAnon: ${mib * 1024} kB` : readFileSync(file, options),
     );
   try {
     expect(loadLimit(limits(512, 2 ** 20)).isExceeded(LARGE)).toBe(isExceeded);
