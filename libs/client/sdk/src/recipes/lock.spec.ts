@@ -76,11 +76,13 @@ test('grants the lock exclusively and in request order, with increasing tokens',
     await new Promise((resolve) => setImmediate(resolve));
     holders--;
   };
+  const held = await one.acquire('a');
   const all: Promise<void>[] = [];
   for (const [i, client] of [one, one, two, one, two].entries()) {
     all.push(client.lock('a', work(String(i))));
-    await until(async () => order.length > i || (await queueKeys('a')).length + order.length > i);
+    await queued('a', i + 2);
   }
+  await held.release();
   await Promise.all(all);
   expect(order).toEqual(['0', '1', '2', '3', '4']);
   expect(tokens).toEqual([...tokens].sort((a, b) => a - b));
