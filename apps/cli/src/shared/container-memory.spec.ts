@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { useOwnFakeTimers } from '@conclave/testkit/fake-timers';
 import { watchContainerMemory } from './container-memory.js';
 
 const MIB = 2 ** 20;
@@ -13,7 +14,7 @@ const v1 = (usedMib: number) => ({
   'memory/memory.stat': `total_cache ${(256 - usedMib) * MIB}\ntotal_rss ${usedMib * MIB}\n`,
 });
 
-beforeEach(() => void jest.useFakeTimers({ doNotFake: ['nextTick'] }));
+beforeEach(() => useOwnFakeTimers({ doNotFake: ['nextTick'] }));
 afterEach(() => void jest.useRealTimers());
 
 let root: string;

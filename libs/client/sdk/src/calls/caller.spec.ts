@@ -7,6 +7,7 @@ import {
   type TextMapPropagator,
 } from '@opentelemetry/api';
 import { Status } from '@conclave/base';
+import { useOwnFakeTimers } from '@conclave/testkit/fake-timers';
 import { AuthService, EtcdError, KvService, PutRequest, RangeRequest } from '@conclave/wire';
 import { errorFromStatus } from '../client-error.js';
 import {
@@ -38,7 +39,7 @@ function createCaller(settings: Partial<CallerSettings>, urls = ['a', 'b', 'c'])
 }
 
 beforeEach(() => {
-  jest.useFakeTimers({ doNotFake: ['queueMicrotask', 'nextTick'] });
+  useOwnFakeTimers({ doNotFake: ['queueMicrotask', 'nextTick'] });
   caller = createCaller({});
 });
 

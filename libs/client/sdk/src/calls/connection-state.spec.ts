@@ -1,4 +1,5 @@
 import { type ClientCallEvents, NO_CALL, Status } from '@conclave/base';
+import { useOwnFakeTimers } from '@conclave/testkit/fake-timers';
 import { ResponseHeader, WatchResponse, WatchService } from '@conclave/wire';
 import { Client, type ClientOptions, type ClosableChannel } from '../index.js';
 
@@ -79,7 +80,7 @@ async function after(ms: number): Promise<string[]> {
 }
 
 beforeEach(() => {
-  jest.useFakeTimers({ doNotFake: ['queueMicrotask', 'nextTick'] });
+  useOwnFakeTimers({ doNotFake: ['queueMicrotask', 'nextTick'] });
   [a, b, seen] = [new FakeEndpoint(), new FakeEndpoint(), []];
 });
 afterEach(async () => {

@@ -1,14 +1,13 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Machine } from '@conclave/statemachine';
+import { useOwnFakeTimers } from '@conclave/testkit/fake-timers';
 import { fetchCluster, peerHttp } from './peer-http.js';
 
 afterEach(() => jest.useRealTimers());
 
 test('an unusable URL fails immediately and leaves no timer', async () => {
-  // In a single process, Jest's reporter sets a timer of its own when a test starts.
-  await new Promise(setImmediate);
-  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] });
+  useOwnFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] });
   const urls = ['unix://localhost:m1', 'https://127.0.0.1:1', 'http://a b:1', '', 'http://[::1'];
   const error = await fetchCluster(urls).then(String, String);
   expect(error).toContain('cannot fetch cluster info from peer urls: unix://localhost:m1');
