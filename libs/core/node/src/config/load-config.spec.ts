@@ -77,6 +77,12 @@ test.each(['max-txn-ops: many', 'initial-cluster: other=http://localhost:1'])(
   },
 );
 
+test('a config file has at most 10 warnings about spaces', () => {
+  const lines = Array.from({ length: 11 }, (_, i) => `key-${i}: a\u00a0\n`);
+  const { warnings } = run(lines.join(''));
+  expect(warnings.filter((warning) => warning.includes('non-breaking'))).toHaveLength(10);
+});
+
 test.each(['help', 'help-all', 'version'])('--%s applies with a config file too', (what) => {
   expect(load('name: a', [`--${what}`])).toEqual({ type: 'show', what });
 });
