@@ -14,7 +14,7 @@ import { writeCredentials } from './credentials.js';
 import { PROJECT_DIRECTORY, SERVER_UID, deployDirectory } from './files.js';
 import { setUpHost } from './host-setup.js';
 import { STATE_DIRECTORY } from './host-state.js';
-import { initializeAccess, runAccess } from './initial-access.js';
+import { initializeAccess } from './initial-access.js';
 import { runRenewal } from './renewal-service.js';
 import { beginStage, renewStackCertificates } from './stack-certs.js';
 import { setUpStack } from './stack-setup.js';
@@ -86,12 +86,14 @@ export const composeCheckHost = containerCommand(async ({ environment, out }) =>
   return waitForQuorum(environment);
 });
 
-export const composeSetupHost = containerCommand(async ({ environment, out, err }) => {
-  if (existsSync(STATE_DIRECTORY)) chownSync(STATE_DIRECTORY, SERVER_UID, SERVER_UID);
-  else
-    err.line(
-      'warning: compose.yml is older than the image, so certificates are not renewed automatically; take the file from the image',
+export const composeSetupHost = containerCommand(async ({ environment, out }) => {
+  // With other mounts, certificates would not be renewed, or access.yml would not be applied.
+  if (!existsSync(STATE_DIRECTORY) || existsSync('/volumes/access')) {
+    throw new Error(
+      'compose.yml is too old for this image; replace it with /opt/conclave/deploy/three-hosts/compose.yml from the image',
     );
+  }
+  chownSync(STATE_DIRECTORY, SERVER_UID, SERVER_UID);
   out.print(
     await withDirectoryLock(PKI, () => setUpHost(environment, PROJECT_DIRECTORY, '/volumes')),
   );
@@ -100,8 +102,6 @@ export const composeSetupHost = containerCommand(async ({ environment, out, err 
 export const composeInitAccess = containerCommand(initializeAccess);
 
 export const composeRunRenewal = containerCommand(runRenewal);
-
-export const composeRunAccess = containerCommand(runAccess);
 
 export const composeSetupStack = containerCommand(async ({ args, environment, err }) => {
   const mounted = mountSource(PROJECT_DIRECTORY, readFileSync('/proc/self/mountinfo', 'utf8'));

@@ -26,7 +26,6 @@ export interface CredentialPaths {
   readonly target: string;
   /** The file that declares the users. It may not exist. */
   readonly access: string;
-  /** With the Compose files of release 0.4.0, this does not exist, and `pki` is read-only. */
   readonly state: string;
 }
 
@@ -64,7 +63,7 @@ export async function writeCredentials(
   }
   const certFile = join(target, 'user.crt');
   const warning = checkDeclared(user, access, certFile);
-  if (existsSync(state)) recordSerials(pki, [readIfExists(certFile), certificate]);
+  recordSerials(pki, [readIfExists(certFile), certificate]);
   const secretAccess = prepareSecrets(uid, target, resolve(dirname(access)));
   writeFor(uid, join(target, 'ca.crt'), readFileSync(filesOf(pki, 'ca').certFile), 0o644);
   writeFiles([

@@ -58,11 +58,6 @@ Run it as "docker compose run --rm -v VOLUME:/credentials credentials USER".`,
     hidden: true,
     load: container('composeInitAccess'),
   },
-  'compose run-access': {
-    summary: 'Creates the first users with the compose.yml of release 0.5.0',
-    hidden: true,
-    load: container('composeRunAccess'),
-  },
   'compose setup-stack [secure-feed]': {
     summary: 'Prepares the stack of docker-compose.yml',
     hidden: true,

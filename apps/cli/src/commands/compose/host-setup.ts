@@ -26,14 +26,12 @@ const VOLUMES: Readonly<Record<string, readonly [Server, number]>> = {
 
 type VolumeFile = [uid: number, file: string, text: string | Buffer, mode?: number];
 
-/** Where `initial-access.ts` runs. The compose.yml of release 0.5.0 has a separate volume for it. */
-function accessDirectory(volumes: string): string {
-  return existsSync(join(volumes, 'access')) ? 'access' : 'member/access';
-}
+/** Where `initial-access.ts` runs. */
+const ACCESS_DIRECTORY = 'member/access';
 
 /** Returns the directories that have certificates. */
 export function hostVolumes(volumes: string): string[] {
-  const all = [...Object.keys(VOLUMES), `${accessDirectory(volumes)}/pki`].map((name) =>
+  const all = [...Object.keys(VOLUMES), `${ACCESS_DIRECTORY}/pki`].map((name) =>
     join(volumes, name),
   );
   return all.filter((directory) => existsSync(directory));
@@ -56,7 +54,7 @@ export async function setUpHost(
   const pki = join(project, 'pki');
   const secret = (name: string): string => readSecret(join(project, 'secrets', name));
   const [feed, system] = [secret('nats-feed'), secret('nats-system')];
-  const files = await accessFiles(project, accessDirectory(volumes));
+  const files = await accessFiles(project);
   for (const [volume, [server, uid]] of Object.entries(VOLUMES)) {
     const { certificate, key } = await serverPair(pki, server, address);
     files.push(
@@ -91,16 +89,17 @@ export async function setUpHost(
 }
 
 /** The copies are readable by uid 1000. Root gets a separate certificate if possible. */
-async function accessFiles(project: string, target: string): Promise<VolumeFile[]> {
+async function accessFiles(project: string): Promise<VolumeFile[]> {
   const { certificate, key } = await userPair(join(project, 'pki'), 'root');
   const files: VolumeFile[] = [
-    [SERVER_UID, `${target}/pki/user-root.key`, key],
-    [SERVER_UID, `${target}/pki/user-root.crt`, certificate],
+    [SERVER_UID, `${ACCESS_DIRECTORY}/pki/user-root.key`, key],
+    [SERVER_UID, `${ACCESS_DIRECTORY}/pki/user-root.crt`, certificate],
   ];
   const copy = (name: string): Buffer => {
     const file = resolve(project, name);
     const [inProject, bytes] = [relative(project, file), readFileSync(file)];
-    if (!inProject.startsWith('..')) files.push([SERVER_UID, join(target, inProject), bytes]);
+    if (!inProject.startsWith('..'))
+      files.push([SERVER_UID, join(ACCESS_DIRECTORY, inProject), bytes]);
     return bytes;
   };
   copy('pki/ca.crt');

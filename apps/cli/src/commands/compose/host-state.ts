@@ -41,8 +41,6 @@ export function readCredentialRecords(state: string): CredentialRecord[] {
     .map((name) => JSON.parse(readIfExists(join(state, name))));
 }
 
-/** The Compose files of release 0.4.0 do not have the volume. */
 function write(state: string, name: string, value: object): void {
-  if (!existsSync(state)) return;
   writeFor(SERVER_UID, join(state, `${name}.json`), JSON.stringify(value), 0o644);
 }

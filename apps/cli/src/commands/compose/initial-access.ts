@@ -1,5 +1,5 @@
 /** Applies `access.yml` to a new cluster on three hosts. A problem is one line of text, or '' for none. */
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decodeUtf8 } from '@conclave/base';
 import { AuthService } from '@conclave/wire';
@@ -10,7 +10,6 @@ import { applyCommand } from '../apply/apply.js';
 import { needsInitialRun, openClusterProblem } from '../apply/initial-run.js';
 import { readDeclaration } from '../apply/read-declaration.js';
 import { userSettings } from '../certs/certificate-directory.js';
-import { READY_FILE } from './files.js';
 import { LOCAL_MEMBER } from './host-endpoints.js';
 
 const FILE = 'access.yml';
@@ -63,16 +62,6 @@ function isMemberHealthy(): Promise<boolean> {
   return fetch(MEMBER_HEALTH, { signal: AbortSignal.timeout(10 * RETRY_MS) })
     .then((response) => response.text().then(() => response.ok))
     .catch(() => false);
-}
-
-/** The compose.yml of release 0.5.0 has a service `access`, which must keep running. */
-export async function runAccess(call: CommandCall): Promise<never> {
-  await initializeAccess(call);
-  writeFileSync(READY_FILE, '');
-  call.out.print(
-    'this service has no further work; take the compose.yml of this release to remove it',
-  );
-  for (;;) await sleep(2 ** 30);
 }
 
 /** For `doctor`: the first run may have failed, and a restore can disable authentication. */

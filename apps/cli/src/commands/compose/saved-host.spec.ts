@@ -43,9 +43,9 @@ test('another host derives the saved serial numbers', () => {
   expect(credentialSerials('app', new Set([REVOKED]))).toEqual([REVOKED, GRANTED]);
 });
 
-test('the key and access-secrets each preserve the revocation', async () => {
+test("the key and a volume's list each preserve the revocation", async () => {
   setDay(800);
-  const { pki, volumes } = host.paths;
+  const [pki, volumes] = [host.paths.pki, [host.at('volumes/access/pki')]];
   const published = SAVED.keys[PUBLISHED_LISTS_KEY] ?? '';
   expect(await signedSerials(published, host.read('project/pki/ca.crt'))).toEqual([REVOKED]);
   expect(await signedSerials(published, (await createAuthority()).certificate)).toEqual([]);

@@ -13,24 +13,41 @@ case "$*" in
   *'revoke /certs app') [ -z "$ERROR" ] || { echo "$ERROR" >&2; exit 1; } ;;
 esac`;
 
+/** Runs a script of `deploy` with `docker` as a stub. */
+function runScript(docker: string, [script = '', ...args]: string[], variables = {}) {
+  const cwd = fs.mkdtempSync(join(tmpdir(), 'conclave-stack-'));
+  fs.writeFileSync(join(cwd, 'docker'), docker, { mode: 0o755 });
+  const env = { ...variables, PATH: `${cwd}:${process.env['PATH']}` };
+  const result = spawnSync('sh', [join(DEPLOY, script), ...args], { cwd, env, encoding: 'utf8' });
+  fs.rmSync(cwd, { recursive: true });
+  return result;
+}
+
 test.each([
   ['', 0],
-  ['finalize the upgrade, and repeat this command', 0],
-  ['/certs/ca.key not found', 0],
   ['no leader', 1],
 ])('stack.sh revoke: if the commit reports "%s", the exit code is %d', (ERROR, status) => {
-  const cwd = fs.mkdtempSync(join(tmpdir(), 'conclave-stack-'));
-  fs.writeFileSync(join(cwd, 'docker'), DOCKER, { mode: 0o755 });
-  const env = { ERROR, PATH: `${cwd}:${process.env['PATH']}` };
-  const result = spawnSync('sh', [join(DEPLOY, 'stack.sh'), 'revoke', 'app'], {
-    cwd,
-    env,
-    encoding: 'utf8',
-  });
-  fs.rmSync(cwd, { recursive: true });
-  expect(result).toMatchObject({
+  expect(runScript(DOCKER, ['stack.sh', 'revoke', 'app'], { ERROR })).toMatchObject({
     status,
     stdout: `issued\nissued\n${status === 0 ? 'revoked app\n' : ''}`,
+  });
+});
+
+const DOCKER_WITH_FAILING_MEMBER = `#!/bin/sh
+case "$*" in
+  *'config --services') printf '%s\\n' node1 node2 node3 gateway1 ;;
+  *'{{.Health}}'*) printf '%s healthy id\\n' $HEALTHY ;;
+  *"--wait $FAILING") exit 1 ;;
+esac`;
+
+test.each([
+  ['at first', { HEALTHY: 'node1 node2 node3', FAILING: 'node1' }],
+  ['when it is run again', { HEALTHY: 'node1 node3', FAILING: 'node2' }],
+])('rolling-update.sh stops at a member that exits, %s', (_, variables) => {
+  expect(runScript(DOCKER_WITH_FAILING_MEMBER, ['rolling-update.sh'], variables)).toMatchObject({
+    status: 1,
+    stdout: `updating ${variables.FAILING}\n`,
+    stderr: expect.stringContaining(`docker compose logs --tail 20 ${variables.FAILING}`),
   });
 });
 

@@ -47,8 +47,6 @@ function startMember(variables: Variables = {}, ...args: string[]) {
     CONCLAVECTL_DEPLOYMENT: 'compose',
     STACK_DIR: at('stack'),
     CONCLAVE_DATA_DIR: at('data'),
-    ETCD_FEED_NATS: variables['CONCLAVE_FEED_NATS'] ?? 'nats://nats:4222',
-    ETCD_FEED_NATS_TOKEN_FILE: '/stack/nats-token',
     ...variables,
   });
   fs.mkdirSync(at('data', 'member'), { recursive: true });
@@ -164,6 +162,15 @@ test("a member gets neither other programs' variables nor the token of a NATS th
   const env = startMember(given);
   expect(Object.keys(env).filter((name) => /IMAGE|GATEWAY|TOKEN/.test(name))).toEqual([]);
   expect(startMember({ CONCLAVE_FEED_NATS: '' })['CONCLAVE_FEED_NATS']).toBe('');
+});
+
+test("the feed's variables in base.yml of release 0.7.0 do not displace the defaults", () => {
+  setUp(SECURE);
+  const passed = {
+    ETCD_FEED_NATS: 'nats://nats:4222',
+    ETCD_FEED_NATS_TOKEN_FILE: '/stack/nats-token',
+  };
+  expect(startMember(passed)).toEqual(startMember());
 });
 
 test('no default conflicts with the arguments of an override file', () => {

@@ -1,6 +1,6 @@
 /**
  * `compose setup-stack`, which runs before every start of docker-compose.yml. It maintains these files in the
- * `stack` volume, which release 0.3.0 also reads:
+ * `stack` volume:
  *
  *     nats-token, grafana-password   The secrets in use: the operator's, the generated ones or `change-me`.
  *     generated/                     The secrets that were generated for a secure stack.
@@ -8,8 +8,8 @@
  *     nats-tls                       NATS requires TLS.
  *     compacts                       The stack was created with automatic compaction.
  *
- * A stack from before 0.3.0 gets no generated secrets, `nats-tls` or `compacts`, so that it keeps its
- * clients and its history.
+ * Only a new stack gets generated secrets, `nats-tls` or `compacts` by default. One that has data but lacks
+ * these files keeps its clients and its history.
  */
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';

@@ -142,25 +142,24 @@ test('a syntax error in access.yml neither prevents a revocation nor hides a mis
   await revoke(at('service/user.crt'));
 });
 
-test.each(['member/access', 'access'])(
-  "%s receives its password files but not the CA's key, and the member receives the backup's key",
-  async (volume) => {
-    fs.mkdirSync(at('volumes', volume), { recursive: true });
-    fs.writeFileSync(at('project/secrets/ann'), 'password');
-    fs.appendFileSync(
-      at('project/access.yml'),
-      '  ann: { roles: [app], passwordFile: secrets/ann }\n',
-    );
-    await expect(setUp('10.0.0.1', { BACKUP_KEY: 'secrets/ann' })).rejects.toThrow('secrets/ann');
-    await setUp('10.0.0.1', { BACKUP_KEY: 'secrets/backup-key' });
-    expect(
-      fs.readdirSync(at('volumes', volume), { recursive: true, encoding: 'utf8' }).sort().join(' '),
-    ).toBe(
-      'access.yml pki pki/ca.crt pki/revoked.crl pki/user-root.crt pki/user-root.key secrets secrets/ann',
-    );
-    expect(read('volumes/member/backup-key')).toBe(read('project/secrets/backup-key'));
-  },
-);
+test("the member receives the password files and the backup's key, but not the CA's key", async () => {
+  fs.writeFileSync(at('project/secrets/ann'), 'password');
+  fs.appendFileSync(
+    at('project/access.yml'),
+    '  ann: { roles: [app], passwordFile: secrets/ann }\n',
+  );
+  await expect(setUp('10.0.0.1', { BACKUP_KEY: 'secrets/ann' })).rejects.toThrow('secrets/ann');
+  await setUp('10.0.0.1', { BACKUP_KEY: 'secrets/backup-key' });
+  expect(
+    fs
+      .readdirSync(at('volumes/member/access'), { recursive: true, encoding: 'utf8' })
+      .sort()
+      .join(' '),
+  ).toBe(
+    'access.yml pki pki/ca.crt pki/revoked.crl pki/user-root.crt pki/user-root.key secrets secrets/ann',
+  );
+  expect(read('volumes/member/backup-key')).toBe(read('project/secrets/backup-key'));
+});
 
 test('doctor compares the listed hosts with the members by address', async () => {
   const members = [1, 2, 3].map((n) => ({

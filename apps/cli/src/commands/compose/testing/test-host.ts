@@ -49,6 +49,7 @@ export class TestHost {
   }
 
   credentials(target: string, ...args: string[]): Promise<string> {
+    fs.mkdirSync(this.at('state'), { recursive: true });
     const natsSecret = this.at('project/secrets/nats-feed');
     return writeCredentials(args, {
       ...this.paths,
