@@ -1,3 +1,3 @@
 #!/bin/sh
-# deploy/secure.yml runs this path in the image of every release.
+# deploy/secure.yml of release 0.7.0 runs this path in the image.
 exec conclavectl compose stack-certs

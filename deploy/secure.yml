@@ -58,24 +58,11 @@ services:
     read_only: true
     network_mode: none
     healthcheck: { disable: true }
-    # An image before release 0.5.0 writes no revocation list, without which the servers would not start.
-    command:
-      - sh
-      - -ec
-      - |
-        sh /opt/conclave/make-certs.sh
-        for list in /certs/member/revoked.crl /certs/gateway/revoked.crl; do test -e $$list || echo "$$EMPTY_LIST" > $$list; done
+    command: [conclavectl, compose, stack-certs]
     environment:
       # Members resolve these names in order to check a peer, so those that may not exist come last.
       HOSTS: node1,node2,node3,gateway1,gateway2,discovery,nats,gateway3,gateway4,node4,node5,conclave,${CERTS_HOSTS:-}
       USERS: ${CERTS_USERS:-root}
-      EMPTY_LIST: |
-        -----BEGIN X509 CRL-----
-        MIGTMDswCgYIKoZIzj0EAwIwDzENMAsGA1UEAwwEbm9uZRcNMjcwMTAxMTA1NTIy
-        WhcNMjcwMTAyMTA1NTIyWjAKBggqhkjOPQQDAgNIADBFAiBkIjPrvH4hOCa5aJlB
-        JSIv0sUGmljTRjiohzRcW4tyzQIhAMFgkqBYFwMXVQeISVWTea0uJ5ZUdpN5Ywe/
-        Ox4mXHar
-        -----END X509 CRL-----
     volumes:
       - authority:/certs/authority
       - client-certs:/certs/clients
@@ -84,7 +71,6 @@ services:
       - member-certs:/certs/member
 
   # Renews the certificates every month, including the credentials that an override file mounts in /credentials.
-  # It only sleeps in an image before release 0.5.0, which lacks `etcd`.
   renewal:
     image: ${CONCLAVE_IMAGE:-conclave:local}
     build: .
@@ -106,12 +92,7 @@ services:
       interval: 2s
       timeout: 11m
       start_period: 10m
-    command:
-      [
-        sh,
-        -c,
-        '! hash etcd || exec conclavectl compose run-renewal; touch /tmp/ready; exec sleep infinity',
-      ]
+    command: [conclavectl, compose, run-renewal]
     volumes:
       - authority:/certs/authority
       - client-certs:/certs/clients

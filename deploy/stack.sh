@@ -72,18 +72,11 @@ rotate_ca() {
 revoke() {
   [ -n "$(matching certs)" ] || fail 'COMPOSE_FILE does not list deploy/secure.yml'
   if [ -f "$1" ]; then input=$1 name=/dev/shm/user.crt user=; else input=/dev/null name=$1 user=$1; fi
-  run certs sh -ec 'hash etcd || { echo "this requires an image of release 0.5.0 or later" >&2; exit 1; }
-    cat > /dev/shm/user.crt; conclavectl certs revoke /certs/authority "$0"' "$name" < "$input" > /dev/null
+  run certs sh -ec 'cat > /dev/shm/user.crt; conclavectl certs revoke /certs/authority "$0"' "$name" < "$input" > /dev/null
   run certs
   output=$(run conclavectl certs revoke /certs ${user:+"$user"} 2>&1) && output=committed
   [ -z "$user" ] || run certs
-  case $output in
-    committed) ;;
-    # The last two are errors of release 0.5.0. The list is complete, because this host has issued every certificate.
-    *'finalize the upgrade'* | *'ca.key not found'* | *'requires a user name'*)
-      echo 'warning: until the upgrade to 0.6.0 is finalized, existing connections stay open; to end their access, delete the user' >&2 ;;
-    *) echo "$output" >&2 && fail "the revocation of $1 is not committed, so existing connections stay open" ;;
-  esac
+  [ "$output" = committed ] || { echo "$output" >&2; fail "the revocation of $1 is not committed, so existing connections stay open"; }
   echo "revoked $1"
 }
 

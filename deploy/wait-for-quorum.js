@@ -3,8 +3,7 @@
 //   node -e "$(cat wait-for-quorum.js)" [NAME PEER_URL [HOST:PORT [SERVICE]]]
 //
 // Exits with status 0 if the member may stop, and with status 1 if no member is ready or the member list is
-// unavailable, or after $QUORUM_WAIT_S seconds. It is passed as text and uses only routes of released members, so
-// it works with earlier images.
+// unavailable, or after $QUORUM_WAIT_S seconds. It is passed as text, and may run in the image of the previous release.
 //
 // With HOST:PORT, it listens there while it runs, and treats a member that does the same as stopping. Of two such
 // members, the first by name stops and the second waits. If all are stopping, the cluster is being shut down.

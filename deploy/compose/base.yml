@@ -1,5 +1,5 @@
-# The details that the services of docker-compose.yml extend: hardening, health checks, the variables that are passed
-# on, and whatever keeps the stacks and images of earlier releases working. This file has no paths of the host.
+# The details that the services of docker-compose.yml extend: hardening, health checks, and the variables that are
+# passed on. This file has no paths of the host.
 
 x-container: &container
   init: true
@@ -69,9 +69,6 @@ services:
       STACK_DIR: /stack
       STACK_MEMORY_FRACTION: 0.25
       CONCLAVE_DATA_DIR: /data
-      # For a downgrade to release 0.3.0, which does not read them.
-      ETCD_FEED_NATS: ${CONCLAVE_FEED_NATS-${ETCD_FEED_NATS-nats://nats:4222}}
-      ETCD_FEED_NATS_TOKEN_FILE: ${ETCD_FEED_NATS_TOKEN_FILE:-/stack/nats-token}
       CONCLAVE_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
       CONCLAVE_LISTEN_PEER_URLS: http://0.0.0.0:2380
       CONCLAVE_LISTEN_METRICS_URLS: http://0.0.0.0:2381
@@ -100,9 +97,6 @@ services:
     environment:
       <<: [*served, *no-backup]
       CONCLAVE_GATEWAY_METRICS: ${CONCLAVE_GATEWAY_METRICS:-extensive}
-      # A gateway learns these from its members, unless either runs a release before 0.4.0.
-      CONCLAVE_GATEWAY_ELECTION_TIMEOUT: ${CONCLAVE_GATEWAY_ELECTION_TIMEOUT:-${CONCLAVE_ELECTION_TIMEOUT:-${ETCD_ELECTION_TIMEOUT:-}}}
-      CONCLAVE_GATEWAY_MAX_REQUEST_BYTES: ${CONCLAVE_GATEWAY_MAX_REQUEST_BYTES:-${CONCLAVE_MAX_REQUEST_BYTES:-${ETCD_MAX_REQUEST_BYTES:-}}}
       CONCLAVE_GATEWAY_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
       CONCLAVE_GATEWAY_LISTEN_METRICS_URLS: http://0.0.0.0:2381
       STACK_MEMORY_FRACTION: 0.125
@@ -141,13 +135,7 @@ services:
     # It records the project's name in this directory, regardless of its owner.
     user: '0'
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
-    command:
-      - sh
-      - -c
-      - |
-        test ! -e /opt/conclave/deploy || exec conclavectl compose setup-stack
-        echo 'warning: the image is older than docker-compose.yml, so it applies no new secret and no default compaction' >&2
-        test -e nats-token
+    command: [conclavectl, compose, setup-stack]
     secrets: [nats-token, grafana-password]
     environment:
       <<: *no-backup
@@ -169,10 +157,9 @@ services:
       - sh
       - -c
       - |
-        run="$$(command -v as-owner) conclavectl"
-        grep -q -E '/[0-9a-f]{64}/_data /data ' /proc/self/mountinfo || { cd /data && exec $$run "$$@"; }
+        grep -q -E '/[0-9a-f]{64}/_data /data ' /proc/self/mountinfo || { cd /data && exec as-owner conclavectl "$$@"; }
         trap : INT TERM
-        $$run "$$@" || exit
+        as-owner conclavectl "$$@" || exit
         test -z "$$(ls -A /data)" || { echo 'Error: nothing was saved, because /data is removed with this container; use a relative path' >&2; exit 1; }
       - conclavectl
     tmpfs: ['/run/scratch:mode=1777']

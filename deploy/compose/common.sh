@@ -7,7 +7,7 @@ services=$(docker compose config --services)
 fail() { echo "$*" >&2; exit 1; }
 matching() { echo "$services" | grep -x -E "$1" | sort; }
 
-# Without --no-build, Compose would build a missing image of an earlier release from the current sources.
+# Without --no-build, Compose would build a missing image from the current sources, whatever its tag.
 # Do not add --no-deps. In some versions of Compose, such as 2.26, it changes a container's configuration hash, so
 # the next plain `docker compose up` would recreate all members at once.
 update() {

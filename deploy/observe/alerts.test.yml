@@ -510,6 +510,8 @@ tests:
           series: 'conclave_archive_verified_timestamp_seconds{job="j",instance="b"}',
           values: '_x240 14400x60',
         }
+      - series: 'conclave_archive_verification_deadline_timestamp_seconds{job="j",instance="b"}'
+        values: '_x240 187200x60'
     alert_rule_test:
       - alertname: conclaveBackupObjectsLost
         eval_time: 2m

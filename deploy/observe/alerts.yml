@@ -344,15 +344,11 @@ groups:
         annotations:
           summary: 'A test restore of the continuous backup failed.'
           description: 'The backup of {{ $labels.job }} may be unusable. Take a snapshot, and run conclavectl backup verify.'
-      # Members of earlier releases report no deadline.
       - alert: conclaveBackupNotVerified
         expr: |
           max without (instance, pod, state) (conclave_archive_state)
           unless
-          time() < (
-            max without (instance, pod) (conclave_archive_verification_deadline_timestamp_seconds)
-            or max without (instance, pod) (conclave_archive_verified_timestamp_seconds) + 2 * 86400
-          )
+          time() < max without (instance, pod) (conclave_archive_verification_deadline_timestamp_seconds)
         for: 1h
         labels: { severity: warning }
         annotations:

@@ -155,9 +155,6 @@ services:
       CONCLAVE_GATEWAY_PEER_TRUSTED_CA_FILE: *ca
       NODE_EXTRA_CA_CERTS: *ca
       CONCLAVE_GATEWAY_METRICS: ${CONCLAVE_GATEWAY_METRICS:-extensive}
-      # A gateway learns these from its members, unless either runs a release before 0.4.0.
-      CONCLAVE_GATEWAY_ELECTION_TIMEOUT: ${CONCLAVE_GATEWAY_ELECTION_TIMEOUT:-${CONCLAVE_ELECTION_TIMEOUT:-${ETCD_ELECTION_TIMEOUT:-}}}
-      CONCLAVE_GATEWAY_MAX_REQUEST_BYTES: ${CONCLAVE_GATEWAY_MAX_REQUEST_BYTES:-${CONCLAVE_MAX_REQUEST_BYTES:-${ETCD_MAX_REQUEST_BYTES:-}}}
     volumes: ['gateway-secrets:/secrets:ro']
 
   # The hosts' services are independent. Members and gateways use all that CONCLAVE_DISCOVERY lists, and need only one.
@@ -207,12 +204,7 @@ services:
     user: '0'
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
     env_file: []
-    command:
-      [
-        sh,
-        -c,
-        '! hash etcd || exec conclavectl compose run-renewal; touch /tmp/ready; exec sleep infinity',
-      ]
+    command: [conclavectl, compose, run-renewal]
     volumes:
       - .:/project
       - member-secrets:/volumes/member
@@ -233,12 +225,7 @@ services:
     <<: *setup
     profiles: [tools]
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, SETGID, SETUID]
-    command:
-      [
-        sh,
-        -c,
-        '! hash etcd || exec conclavectl compose check-host; exec conclavectl compose wait-for-quorum',
-      ]
+    command: [conclavectl, compose, check-host]
     environment:
       <<: [*member-environment, *gateway-environment, *discovery-environment]
       NODE_EXTRA_CA_CERTS: ''

@@ -4,10 +4,6 @@ name: $(POD_NAME)
 endpoints: {{ include "conclave.urls" (list . (printf "%s:2380" (include "conclave.host" (list . "-members")))) }}
 listen-client-urls: {{ include "conclave.urls" (list . "0.0.0.0:2379") }}
 listen-metrics-urls: http://0.0.0.0:2381
-{{- /* A gateway learns these from its members, unless either runs a release before 0.4.0. */}}
-{{- range $name, $value := pick .Values.members.flags "election-timeout" "max-request-bytes" }}
-{{ $name }}: {{ toJson $value }}
-{{- end }}
 {{- if .Values.monitoring.serviceMonitor.enabled }}
 metrics: extensive
 {{- end }}

@@ -61,7 +61,7 @@ feed-nats-creds-file: /etc/conclave/nats-creds/creds
 {{- end }}
 {{- end -}}
 
-{{/* With --reuse-values, the values of an earlier chart have no such key. */}}
+{{/* The stored values that --reuse-values applies may lack this key. */}}
 {{- define "conclave.standbyOf" -}}
 {{ (.Values.standby | default dict).of | default "" }}
 {{- end -}}

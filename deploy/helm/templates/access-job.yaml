@@ -1,5 +1,6 @@
 {{/*
-Runs `conclavectl apply` after every installation, upgrade and rollback. An earlier chart's values have no such key.
+Runs `conclavectl apply` after every installation, upgrade and rollback.
+The stored values that --reuse-values applies may lack the key `access`.
 
 The Job of an earlier revision may still be waiting for the members. Each attempt therefore reads the declaration
 from the ConfigMap once they respond, so that it cannot undo a later revision.

@@ -35,7 +35,6 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
             {{- if $advertises }}
-            # A variable, because an earlier image would reject the flag.
             - { name: CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS, value: auto }
             {{- end }}
             {{- range $values.extraEnv }}

@@ -25,11 +25,10 @@
         - name: POD_NAMESPACE
           valueFrom:
             fieldRef: { fieldPath: metadata.namespace }
-        {{- /* For scripts that predate `conclavectl recover`. */}}
+        {{- /* An annotation sets the flag for one pod. */}}
         - name: CONCLAVE_FORCE_NEW_CLUSTER
           valueFrom:
             fieldRef: { fieldPath: "metadata.annotations['conclave/force-new-cluster']" }
-        {{- /* A release that does not have a setting ignores its variable, but would reject its flag. */}}
         - { name: CONCLAVE_PEER_FALLBACK_HOST, value: {{ include "conclave.host" (list . "-peers") | quote }} }
         {{- with $values.autoFinalizeAfter }}
         - { name: CONCLAVE_AUTO_FINALIZE_AFTER, value: {{ quote . }} }
@@ -37,7 +36,7 @@
         {{- if .Values.discovery.enabled }}
         {{- include "conclave.discoveryTokenEnv" . | nindent 8 }}
         {{- if not (hasKey ($values.flags | default dict) "grow-to") }}
-        {{- /* Scaling restarts no pod, so any size counts as intended. Older images reject the flag. */}}
+        {{- /* Scaling restarts no pod, so any size counts as intended. */}}
         - { name: CONCLAVE_GROW_TO, value: "1000" }
         {{- end }}
         {{- if .Values.tls.enabled }}

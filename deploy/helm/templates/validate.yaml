@@ -19,9 +19,6 @@
 {{- end -}}
 
 {{- $members := .Values.members -}}
-{{- if hasKey ($members.flags | default dict) "auto-finalize-after" -}}
-{{- fail "members.flags.auto-finalize-after would stop an earlier image from starting; set members.autoFinalizeAfter instead" -}}
-{{- end -}}
 
 {{- with include "conclave.standbyOf" . -}}
 {{- if or (ne (int $members.replicas) 1) $.Values.gateways.replicas $.Values.discovery.enabled (not $.Values.standby.token) -}}
@@ -37,7 +34,6 @@
 {{- $checksum := dig "metadata" "annotations" "checksum/pod" "" $set -}}
 {{- $ready := dig "status" "readyReplicas" 0 $set | int -}}
 {{- if and $ready (ne $checksum (include "conclave.memberPod" . | sha256sum)) (not $members.allowDowntime) -}}
-{{- $size := int $set.spec.replicas -}}
 {{- if and $tls.enabled (not $tls.allowPlaintext) -}}
 {{- if $wasPlaintext -}}
 {{- fail "members without certificates cannot connect to members that require TLS, so the cluster would lose its quorum; first upgrade with tls.allowPlaintext=true, or set members.allowDowntime=true" -}}
@@ -48,9 +44,5 @@
 {{- end -}}
 {{- if eq (int $members.replicas) 2 -}}
 {{- fail "this upgrade restarts the members, and a cluster of 2 has no quorum while one restarts; set members.replicas=3, or set members.allowDowntime=true" -}}
-{{- end -}}
-{{- /* Pods of a chart that wrote no checksum do not have the hook. */ -}}
-{{- if and (not $checksum) (ge $size 3) (le (mul 2 (sub $ready 1)) $size) -}}
-{{- fail (printf "this upgrade restarts the members, but only %d of %d are ready, so the cluster could lose its quorum; repair the others first, or set members.allowDowntime=true" $ready $size) -}}
 {{- end -}}
 {{- end -}}

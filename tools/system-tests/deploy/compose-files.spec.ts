@@ -52,9 +52,6 @@ test.each([
   'docker-compose.yml',
   'deploy/compose/standalone.yml',
   'deploy/three-hosts/compose.yml',
-])(
-  '%s does not fix the size of a token, whose cluster may have grown under an earlier file',
-  (file) => {
-    expect(readText(ROOT, file)).not.toMatch(/fixed.size/i);
-  },
-);
+])('%s does not fix the size of a token, whose cluster may have grown', (file) => {
+  expect(readText(ROOT, file)).not.toMatch(/fixed.size/i);
+});

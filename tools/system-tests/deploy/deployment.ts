@@ -187,7 +187,7 @@ export const CLUSTER_SCENARIOS: Scenarios = {
   backup: restoreBackup,
 };
 
-/** Replaces a member by hand with the NODEn_* variables, which predate --auto-join. */
+/** Replaces a member by hand with the NODEn_* variables. */
 async function replace(deployment: Deployment): Promise<void> {
   const { project, ledger, initialCluster } = deployment;
   const removed = await project.removeWithVolume('node2');
@@ -274,7 +274,7 @@ async function upgrade(deployment: Deployment): Promise<string> {
   // The cluster is already finalized if both images support the same feature number.
   const state = /^Upgrade: +(none in progress|not finalized)$/m.exec(status)?.[1];
   assert.ok(state, 'the rollout is incomplete');
-  if (state === 'not finalized') assert.match(status, /^(Downgrade|Rollback): +possible, /m);
+  if (state === 'not finalized') assert.match(status, /^Downgrade: +possible, /m);
   await project.compose('stop', 'node2');
   await change(image);
   await change(upgradeImage);

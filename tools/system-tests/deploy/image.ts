@@ -3,9 +3,6 @@ import * as assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { freePorts } from '@conclave/testkit/ports';
-import { runApp } from '../../../apps/e2e/src/testing/process.js';
-import { reportSkipped } from '../../ci/skipped.js';
-import { ROOT } from '../../workspace/files.js';
 import type { Deployment, Scenarios } from './deployment.js';
 import { Project, docker, until } from './engine.js';
 
@@ -15,7 +12,6 @@ export const IMAGE_SCENARIOS: Scenarios = {
   'files-for-etcd': checkFilesForEtcd,
   'container-settings': checkContainerSettings,
   standalone,
-  'three-machines': threeMachines,
 };
 
 const PROGRAMS = ['conclave-node', 'conclave-gateway', 'conclave-discovery', 'conclavectl'];
@@ -23,7 +19,6 @@ const PROGRAMS = ['conclave-node', 'conclave-gateway', 'conclave-discovery', 'co
 const CODE_BYTES_MIN = 200_000;
 /** Has no entry in the image's /etc/passwd. */
 const USER = '23456:34567';
-const ADDRESSES = ['127.0.0.11', '127.0.0.12', '127.0.0.13'];
 
 /** Checks that V8 uses the code caches when run as the image's user, which cannot write them. */
 async function checkCodeCaches({ image }: Deployment): Promise<void> {
@@ -126,54 +121,5 @@ async function checkContainerSettings({
     assert.match(await project.compose('logs', 'node1'), /store-cache-bytes\W+8388608\b/);
   } finally {
     await project.destroy();
-  }
-}
-
-/** Tests deploy/three-machines.yml. Each machine is a Compose project with its own loopback address. */
-async function threeMachines({ project, folder }: Deployment): Promise<string> {
-  if (process.platform !== 'linux') return reportSkipped('three-machines', 'requires Linux');
-  // Root must not own the certificates, because that would hide permission errors.
-  const owner = process.getuid!() === 0 ? USER : `${process.getuid!()}:${process.getgid!()}`;
-  const [uid, gid] = owner.split(':').map(Number) as [number, number];
-  const pki = path.join(folder, 'pki');
-  const made = await runApp('cli', ['certs', 'init', pki, `--hosts=${ADDRESSES.join()}`]);
-  assert.equal(made.code, 0, made.stderr);
-  for (const file of ['', ...fs.readdirSync(pki)]) fs.chownSync(path.join(pki, file), uid, gid);
-  const [client, peer, metrics] = await freePorts(3);
-  const shared = {
-    ...project.env,
-    COMPOSE_FILE: 'deploy/three-machines.yml',
-    MEMBER_USER: owner,
-    MEMBERS: ADDRESSES.map((one, at) => `m${at + 1}=https://${one}:${peer}`).join(),
-    CERTS_DIR: pki,
-    CLIENT_PORT: `${client}`,
-    PEER_PORT: `${peer}`,
-    METRICS_PORT: `${metrics}`,
-  };
-  const machines = ADDRESSES.map((MEMBER_ADDRESS, i) => {
-    const MEMBER_NAME = `m${i + 1}`;
-    return new Project(`${project.name}-${MEMBER_NAME}`, {
-      ...shared,
-      MEMBER_NAME,
-      MEMBER_ADDRESS,
-    });
-  });
-  const conclavectl = (machine: number, ...args: string[]): Promise<string> =>
-    machines[machine]!.conclavectl('member', '--command-timeout=30s', ...args);
-  try {
-    await Promise.all(machines.map((machine) => machine.up()));
-    await conclavectl(0, 'put', 'greeting', 'hello');
-    const result = await machines[2]!.wipe('member', 'm3');
-    const guard = fs.readFileSync(path.join(ROOT, 'deploy/wait-for-quorum.js'), 'utf8');
-    await machines[0]!.compose('exec', '-T', 'member', 'node', '-e', guard);
-    // Without the first machine, the quorum depends on the replaced member.
-    await machines[0]!.compose('stop');
-    assert.equal(await conclavectl(2, 'get', 'greeting', '--print-value-only'), 'hello');
-    return result;
-  } catch (error) {
-    for (const machine of machines) console.error(await machine.compose('logs', '--tail=30'));
-    throw error;
-  } finally {
-    for (const machine of machines) await machine.destroy();
   }
 }

@@ -14,7 +14,7 @@ import { REPO_ROOT } from '../testing/paths.js';
 import {
   type Bundle,
   type CommandResult,
-  OLDEST_REVERSIBLE_RELEASE,
+  PREVIOUS_RELEASE,
   type TestProcess,
   bundle,
   bundleRelease,
@@ -183,8 +183,8 @@ withHelm(
   },
 );
 
-withHelm('this release and release 356e954 accept every flag that the chart passes', async () => {
-  await bundleRelease(OLDEST_REVERSIBLE_RELEASE);
+withHelm('this release and the previous one accept every flag that the chart passes', async () => {
+  await bundleRelease(PREVIOUS_RELEASE);
   const programs = [
     ['StatefulSet/kv-conclave', 'node'],
     ['Deployment/kv-conclave-gateway', 'gateway'],
@@ -196,7 +196,7 @@ withHelm('this release and release 356e954 accept every flag that the chart pass
       one[name] ? containerOf(one[name]).args : [],
     );
     expect(args.length).toBeGreaterThan(3);
-    for (const build of [program, `${program}-${OLDEST_REVERSIBLE_RELEASE}`] satisfies Bundle[]) {
+    for (const build of [program, `${program}-${PREVIOUS_RELEASE}`] satisfies Bundle[]) {
       const help = (await runApp(build, ['--help'])).stdout.split(/[\s,']+/);
       expect(args.filter((arg) => !help.includes(arg.split('=')[0] as string))).toEqual([]);
     }
@@ -277,9 +277,6 @@ withHelm('values become flags, and each file that a flag names is mounted', asyn
   const directories = args.flatMap((arg: string) => /-file=(.*)\//.exec(arg)?.[1] ?? []);
   expect(new Set(directories).size).toBe(4);
   expect(mounts).toEqual(expect.arrayContaining(directories));
-  expect(containerOf(objects['Deployment/kv-conclave-gateway']).args).toContain(
-    '--election-timeout=2000',
-  );
 });
 
 withHelm('the server certificate covers all names, and the client one is not a peer', async () => {
@@ -410,7 +407,6 @@ withHelm.each([
   [{ replicaCount: 3 }, 'replicaCount'],
   [{ members: { replicas: 0 } }, 'replicas'],
   [{ members: { flags: { '--name': 'a' } } }, '--name'],
-  [{ members: { flags: { 'auto-finalize-after': '1h' } } }, 'set members.autoFinalizeAfter'],
   [{ members: { autoFinalizeAfter: '3 days' } }, 'autoFinalizeAfter'],
   [{ backup: { url: 'bucket/prefix' } }, 'url'],
   [{ fullnameOverride: 'x'.repeat(43) }, 'is not a valid name prefix'],
@@ -483,7 +479,7 @@ async function checkAdvertising(server: ApiServer): Promise<void> {
   const gateways = ['-n', 'data', 'deployment/kv-conclave-gateway'];
   const variable = 'CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS';
   expect(await server.reported('get', ...gateways, '-o', 'json')).toContain(variable);
-  // The charts of earlier releases wrote no annotation.
+  // A release without the annotation must keep its behavior.
   await server.reported('annotate', ...gateways, 'conclave/advertises-');
   const upgraded = await upgrade(FULL, '--dry-run=server');
   for (const { stdout } of [upgraded, await template({})]) {
@@ -511,11 +507,12 @@ async function checkUnsafeRestarts(server: ApiServer): Promise<void> {
   expect(await error({ replicas: 2 })).toBeUndefined();
   expect(await error({ replicas: 2 }, 'next')).toContain('a cluster of 2 has no quorum');
   expect(await error({ replicas: 2, allowDowntime: true }, 'next')).toBeUndefined();
-  // The chart of the previous release wrote no checksum.
-  await server.reported('annotate', ...set, 'checksum/pod-');
-  expect(await error({ replicas: 3 })).toContain('only 2 of 3 are ready');
-  await setReady(3);
-  expect(await error({ replicas: 3 })).toBeUndefined();
+  // "Upgrade with downtime" in the guide.
+  await server.reported('delete', ...set);
+  expect(await upgrade({ image: { tag: 'next' } }, '--reuse-values')).toMatchObject({ code: 0 });
+  expect(await server.reported('get', ...set, '-o', 'jsonpath={.spec.replicas} {..image}')).toMatch(
+    /^3 .*:next/,
+  );
 }
 
 async function checkUpgrades(server: ApiServer): Promise<void> {

@@ -9,7 +9,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { Random } from '@conclave/base';
 import { freePorts } from '@conclave/testkit/ports';
-import { PREVIOUS_RELEASE, RECENT_RELEASES } from '../../../../apps/e2e/src/testing/process.js';
+import { PREVIOUS_RELEASE } from '../../../../apps/e2e/src/testing/process.js';
 import {
   followAdvice,
   followClientAdvice,
@@ -51,10 +51,9 @@ async function startPreviousRelease(stack: Stack, { image, from }: Flags): Promi
   await stack.checkFeed('change-me');
 }
 
-/** The stack must keep its NATS token and, if it did not compact, its history. It must warn about both. */
+/** The stack must keep its compaction and its NATS token, and warn about the token. */
 async function upgrade(stack: Stack, { upgradeImage }: Flags): Promise<void> {
   const { directory, project } = stack;
-  const compacts = (await project.metric('node1', 'conclave_server_auto_compaction_enabled')) === 1;
   for (const file of ['docker-compose.yml', 'deploy']) {
     await run('cp', ['-R', path.join(ROOT, file), directory]);
   }
@@ -67,8 +66,8 @@ async function upgrade(stack: Stack, { upgradeImage }: Flags): Promise<void> {
   assert.equal(await natsToken(stack), 'change-me');
   const report = await stack.conclavectl('doctor');
   assert.match(report, /default-feed-token/);
-  assert.equal(output.includes('never compacted'), !compacts, output);
-  assert.equal(report.includes('no-compaction'), !compacts, report);
+  assert.doesNotMatch(output, /never compacted/);
+  assert.doesNotMatch(report, /no-compaction/);
 }
 
 async function followDoctor(stack: Stack): Promise<void> {
@@ -77,7 +76,7 @@ async function followDoctor(stack: Stack): Promise<void> {
   await followAdvice(stack, 'member-down');
 }
 
-function withdrawAccess(stack: Stack, { from }: Flags): Promise<void> {
+function withdrawAccess(stack: Stack): Promise<void> {
   const useImage = (tag: string): Promise<string> => {
     stack.set('CONCLAVE_IMAGE', `${stack.project.name}:${tag}`);
     return stack.shell('sh deploy/rolling-update.sh');
@@ -90,11 +89,8 @@ function withdrawAccess(stack: Stack, { from }: Flags): Promise<void> {
     disturbances: {
       'a restart': () => stack.shell('docker compose down && docker compose up -d --wait'),
       'a new member': () => stack.follow('Replace a failed member'),
-      // The scenario reads through the plain HTTP API, which earlier releases lack.
-      ...(RECENT_RELEASES.some((release) => release === from) && {
-        'a downgrade': () => useImage('previous'),
-        'an upgrade': () => useImage('current'),
-      }),
+      'a downgrade': () => useImage('previous'),
+      'an upgrade': () => useImage('current'),
     },
   });
 }
@@ -130,7 +126,7 @@ async function testGuide(flags: Flags): Promise<void> {
     for (const heading of headings) await step(stack, heading, SECTIONS[heading] as Section);
     if (stack.isSecure && !flags.once)
       await step(stack, 'Withdraw access', {
-        run: () => withdrawAccess(stack, flags),
+        run: () => withdrawAccess(stack),
         isOutage: true,
       });
     for (const left = flags.once ? [] : [...headings]; left.length > 0;) {

@@ -167,6 +167,13 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
       assert.equal(await stack.project.metric('node2', 'etcd_server_quota_backend_bytes'), 2 ** 32);
     },
   },
+  'Upgrade with downtime': {
+    async run(stack, heading) {
+      await stack.follow(heading);
+      await stack.follow(heading, 1);
+    },
+    isOutage: true,
+  },
   'Enable TLS': { run: enableTls },
   'Revoke a certificate': { run: revoke },
   'Protect the change feed': { run: protectFeed },

@@ -7,7 +7,10 @@ export const FLAGS = {
   kubeconfig: ['', 'Without --context, selects the current context of this file'],
   image: ['', 'The Conclave image as NAME:TAG, which the cluster must be able to run'],
   upgradeImage: ['', 'The image after the rolling upgrade; defaults to --image'],
-  chart: ['', 'The chart to install, such as that of an earlier release; upgrades use deploy/helm'],
+  chart: [
+    '',
+    'The chart to install, such as that of the previous release; upgrades use deploy/helm',
+  ],
   profiles: ['plain,secure', 'secure adds TLS, authentication and discovery'],
   scenarios: ['', 'Comma-separated scenarios to run instead of all'],
   set: [[], 'A chart value, such as image.pullPolicy=Never; can be repeated'],

@@ -46,6 +46,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'restart-all': { run: (release) => restartAll(release, `app.kubernetes.io/instance=${NAME}`) },
   scale: { run: scale },
   upgrade: { run: upgrade, failsNoWrite: true },
+  'upgrade-with-downtime': { run: upgradeWithDowntime },
   'degraded-upgrade': { run: degradedUpgrade, failsNoWrite: true },
   'failed-scale-down': { run: failedScaleDown },
   'enable-tls': {
@@ -232,6 +233,16 @@ function changeImage(release: Release, image: string): Promise<number> {
 async function upgrade(release: Release): Promise<string> {
   const time = await changeImage(release, release.options.upgradeImage);
   return `all members and gateways are replaced in ${time} s`;
+}
+
+/** Follows "Upgrade with downtime" in the Helm guide. */
+async function upgradeWithDowntime(release: Release): Promise<string> {
+  const ids = await memberIds(release);
+  await release.namespace.kubectl('delete', 'statefulset', NAME, '--cascade=foreground');
+  assert.deepEqual(await podUids(release, MEMBERS), [], 'all members must have stopped');
+  const result = await upgrade(release);
+  assert.deepEqual(await memberIds(release), ids, 'members must keep their data');
+  return result;
 }
 
 /** Undoes one upgrade with `helm rollback`, and another by setting the image back. */

@@ -15,26 +15,9 @@ const KEYLESS = "Keep the CA's key off the hosts";
 
 const daysUntil = (time: Date): number => Math.round((time.getTime() - Date.now()) / 86_400_000);
 
-/** Before finalization, the command publishes the list, and prints a warning. */
-export function earlyRevocation(site: Site): string {
-  return `{ ${site.script('Withdraw access')}} 2>&1 | grep 'run it on every host'`;
-}
-
-export async function revokeEarly(site: Site): Promise<void> {
-  const [first, , third] = site.hosts as [Host, Host, Host];
-  const credentials = await issueCredentials(first, 'app');
-  await first.shell('rm -r app');
-  assert.deepEqual(await site.portsAccepting(credentials), site.servers());
-  await first.shell(earlyRevocation(site));
-  site.withdrawn.push(credentials);
-  await until('every host rejects them', 60, () => site.checkWithdrawn());
-  await site.startService(third);
-}
-
 /** One host issues the certificate, another revokes it, and the workstation never has the list. */
 export async function revoke(site: Site): Promise<void> {
   const [first, second, third] = site.hosts as [Host, Host, Host];
-  await first.conclavectl('upgrade finalize');
   const credentials = await issueCredentials(first, 'app');
   await first.shell('rm -r app');
   assert.deepEqual(await site.portsAccepting(credentials), site.servers());

@@ -13,14 +13,7 @@ import { reportSkipped } from '../../../ci/skipped.js';
 import { ROOT } from '../../../workspace/files.js';
 import { issueCredentials, testComposeWithdrawal } from '../compose-withdrawal.js';
 import { run, until } from '../engine.js';
-import {
-  earlyRevocation,
-  removeCaKey,
-  replaceCa,
-  revoke,
-  revokeEarly,
-  twoYears,
-} from './access-steps.js';
+import { removeCaKey, replaceCa, revoke, twoYears } from './access-steps.js';
 import { type Host, OPERATOR_UID } from './host.js';
 import { GUIDE, type Site, UPDATE } from './site.js';
 
@@ -175,15 +168,14 @@ async function changeImage(site: Site, image: string, takesFile = true): Promise
 }
 
 async function upgrade(site: Site): Promise<void> {
-  const [override] = codeBlocks(GUIDE, 'yaml', 'Renew certificates');
-  await site.onWorkstation(`cd conclave; echo '${override}' > compose.override.yml`);
   // The previous release's Compose file must work with the new image.
   await changeImage(site, UPGRADE_IMAGE, false);
   await changeImage(site, UPGRADE_IMAGE);
-  assert.doesNotMatch(
-    await hostsOf(site)[0].shell('docker ps --all --format {{.Names}}'),
-    /access/,
-  );
+}
+
+async function upgradeWithDowntime(site: Site): Promise<void> {
+  await site.followOnAll('Upgrade with downtime');
+  await site.followOnAll('Upgrade with downtime', 1);
 }
 
 /** The other hosts and the workstation keep the first access.yml, which grants everything. */
@@ -194,7 +186,7 @@ function withdrawAccess(site: Site): Promise<void> {
     directory: second.directory,
     shell: (script) => second.shell(script),
     servers: () => site.servers(),
-    revocation: earlyRevocation(site),
+    revocation: site.script('Withdraw access'),
     async afterFirstDeclaration() {
       await second.shell(`cp access.yml *.password ${site.original}`);
       for (const host of site.hosts) await site.copyTo(host);
@@ -238,9 +230,6 @@ async function enableBackup(site: Site): Promise<void> {
   const shared = path.join(site.folder, 'backup');
   fs.mkdirSync(shared);
   fs.chownSync(shared, 1000, 1000);
-  await site.onWorkstation(
-    'cd conclave/secrets; test -s backup-key || (umask 077; openssl rand -base64 32 > backup-key)',
-  );
   const [backup = ''] = codeBlocks(GUIDE, 'dotenv', 'Back up the data');
   const s3 = await startS3(site);
   site.editEnv((text) => text + backup.replace('/mnt/shared/conclave', shared) + s3);
@@ -406,9 +395,9 @@ async function moveFromOneHost(site: Site): Promise<void> {
 export const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
   bootstrap,
   upgrade,
+  'upgrade-with-downtime': upgradeWithDowntime,
   monitor,
   advice: followDoctor,
-  'revoke-early': revokeEarly,
   'two-years': twoYears,
   'downgrade-reboot-replace': withdrawAccess,
   'copy-host': copyHost,
