@@ -19,9 +19,10 @@ export const BROWSER_PLUGIN: Plugin = {
     onLoad({ filter: /link[/\\]snapshot-codec\.ts$/ }, () => ({ contents: NO_SNAPSHOT_FRAMES }));
     const file = ({ resolveDir, path: target }: OnResolveArgs): string =>
       path.resolve(resolveDir, target);
-    onResolve({ filter: /\/platform\.js$/ }, (args) => ({
-      path: file(args).replace(/\.js$/, '-browser.ts'),
-    }));
+    onResolve({ filter: /\/platform\.js$/ }, (args) =>
+      // A library may have a file of that name too.
+      args.importer.endsWith('.js') ? null : { path: file(args).replace(/\.js$/, '-browser.ts') },
+    );
     onResolve({ filter: /^\./ }, (args) => {
       // Other importers are server code that needs the full codecs, and tree shaking removes them.
       if (!/wire\/src\/generated\/(index|services)\.ts$/.test(args.importer)) return null;

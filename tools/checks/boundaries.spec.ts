@@ -39,6 +39,7 @@ test.each([
   ['libs/core/state/a', { '@conclave/process': '*' }, [], 'layer platform, which is above state'],
   ['libs/optional/a', { '@conclave/process': '*' }, ['pure'], 'is not pure'],
   ['libs/core/state/a', { ws: '8.0.0' }, [], 'this package is pure'],
+  ['libs/core/state/a', { '@exodus/bytes': '^1.0.0' }, [], 'must be pinned'],
   ['libs/optional/a', { ws: '^8.0.0' }, [], 'must be pinned'],
   ['libs/optional/a', { lodash: '1.0.0' }, [], 'missing from the dependency tables'],
   ['apps/a', { '@conclave/testkit': '*' }, [], 'only for tests'],

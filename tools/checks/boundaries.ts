@@ -28,6 +28,9 @@ import { findCycles } from './cycles.js';
 /** Its table of dependencies gives the reason for each third-party package. */
 const ARCHITECTURE_PAGE = 'docs/internals/architecture.md';
 
+/** The libraries that pure packages may use: their results depend only on their arguments. */
+const DETERMINISTIC_LIBRARIES = ['@exodus/bytes'];
+
 /** The only file of the core that may import packages outside the core. */
 const ASSEMBLY_FILE = 'apps/node/src/features.ts';
 
@@ -88,7 +91,9 @@ function checkThirdPartyDependency(
   version: string,
   documented: ReadonlySet<string>,
 ): string | null {
-  if (isPure(owner)) return 'is a third-party package, but this package is pure';
+  if (isPure(owner) && !DETERMINISTIC_LIBRARIES.includes(name)) {
+    return 'is not in DETERMINISTIC_LIBRARIES (tools/checks/boundaries.ts), but this package is pure';
+  }
   if (!/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version)) return `must be pinned exactly, got ${version}`;
   const isDocumented = documented.has(name) || documented.has(name.replace(/\/.*/, '/*'));
   return isDocumented ? null : `is missing from the dependency tables in ${ARCHITECTURE_PAGE}`;
