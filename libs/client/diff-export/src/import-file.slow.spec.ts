@@ -23,11 +23,11 @@ describe.each([
   ['UTF-8', (text: string) => Buffer.from(text)],
   ['UTF-16LE', (text: string) => Buffer.from(text, 'utf16le')],
   ['UTF-16BE', (text: string) => Buffer.from(text, 'utf16le').swap16()],
-])('%s', (_name, encode) => {
+])('%s', (name, encode) => {
   test.each(['\n', '\r\n', '\r'])(
     'is read with line ending %j, in chunks of any size',
     async (end) => {
-      for (const mark of ['', '\ufeff']) {
+      for (const mark of name === 'UTF-8' ? ['', '\ufeff'] : ['\ufeff']) {
         for (const size of [1, 3, 1024]) {
           const text = mark + LINES.join(end);
           expect(await read(encode(text), size)).toEqual(ENTRIES);
@@ -52,7 +52,7 @@ test('indented records are read, and brackets and comment marks in strings are d
 });
 
 test('the summary counts keys and source bytes, and detects unsorted keys', async () => {
-  const file = Buffer.from('{"key":"b","value":""}\n{"key":"a","value":""}', 'utf16le');
+  const file = Buffer.from('\ufeff{"key":"b","value":""}\n{"key":"a","value":""}', 'utf16le');
   const summary = await validateImportFile('f', chunksOf(file));
   expect(summary).toEqual({ head: null, keys: 2, isSorted: false, bytes: file.length });
 });
@@ -112,8 +112,9 @@ test.each<[Uint8Array | string, string]>([
   ['a=\x1b[2J', 'line 1: expected a JSON object, found "a=\\x1b[2J"'],
   [`${RECORD}\n${HEADER}`, 'line 2: another export starts here'],
   [Buffer.from('{"key":"ü"}', 'latin1'), 'line 1: not valid UTF-8'],
-  [Buffer.from(RECORD, 'utf16le').subarray(0, -1), 'not valid UTF-16'],
-  [Uint8Array.of(0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0), 'the file is binary or UTF-32'],
+  [Buffer.from(`\ufeff${RECORD}`, 'utf16le').subarray(0, -1), 'not valid UTF-16'],
+  [Buffer.from(RECORD, 'utf16le'), 'line 1: contains NUL bytes, as UTF-32 and UTF-16 without'],
+  [Uint8Array.of(0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0), 'line 1: contains NUL bytes, as UTF-32'],
 ])('the error names the cause: %#', async (file, message) => {
   await expect(read(file)).rejects.toThrow(`f: ${message}`);
 });

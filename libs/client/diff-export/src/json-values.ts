@@ -5,10 +5,12 @@
  * grammar, because the errors of JavaScript engines do not name the line.
  */
 import {
+  CONTAINS_NUL,
   concatBytes,
   decodeStrictUtf8,
   encodeUtf8,
   escapeText,
+  fileEncoding,
   truncateText,
 } from '@conclave/base';
 
@@ -180,8 +182,8 @@ function invalid(line: number, reason: string): FileContentError {
   return new FileContentError(`line ${line}: ${reason}`);
 }
 
-// Splits a stream of chunks into lines of text. Accepts UTF-8 and UTF-16, with or without a
-// byte-order mark, and LF, CRLF or CR line endings.
+// Splits a stream of chunks into lines of text. Accepts the same encodings as `fileText`,
+// and LF, CRLF or CR line endings.
 
 declare class TextDecoder {
   constructor(encoding: string, options: { fatal: boolean });
@@ -193,8 +195,7 @@ export const LINE_BYTES_MAX = 256 * 1024 * 1024;
 const LF = 10;
 const CR = 13;
 const BYTE_ORDER_MARK = '\ufeff';
-/** The number of bytes needed to distinguish UTF-8, UTF-16 and UTF-32. */
-const SIGNATURE_BYTES = 4;
+const UTF16_MARK_BYTES = 2;
 
 /** The contents of a file are invalid, as opposed to unreadable. */
 export class FileContentError extends Error {}
@@ -219,6 +220,7 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
     if (text === null) {
       throw new FileContentError(`line ${number}: not valid UTF-8; save the file as UTF-8`);
     }
+    if (text.includes('\0')) throw new FileContentError(`line ${number}: ${CONTAINS_NUL}`);
     if (text.trim() === '') return;
     // Concatenated files have a byte-order mark at the start of each part.
     yield { number, text: text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text };
@@ -250,25 +252,15 @@ async function* toUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   for await (let chunk of chunks) {
     if (start !== null) {
       start = concatBytes([start, chunk]);
-      if (start.length < SIGNATURE_BYTES) continue;
-      decoder = utf16Decoder(start);
+      if (start.length < UTF16_MARK_BYTES) continue;
+      const encoding = fileEncoding(start);
+      if (encoding !== 'utf-8') decoder = new TextDecoder(encoding, { fatal: true });
       [chunk, start] = [start, null];
     }
     yield decoder === null ? chunk : transcode(decoder, chunk);
   }
-  if (start !== null) decoder = utf16Decoder(start);
   if (decoder !== null) transcode(decoder, undefined);
   else if (start !== null) yield start;
-}
-
-/** Without a byte-order mark, relies on the first character being ASCII, as it is in JSON. */
-function utf16Decoder([a, b, c, d]: Uint8Array): TextDecoder | null {
-  if ((a === 0 && b === 0) || (c === 0 && d === 0)) {
-    throw new FileContentError('the file is binary or UTF-32; expected JSON in UTF-8 or UTF-16');
-  }
-  if ((a === 0xff && b === 0xfe) || b === 0) return new TextDecoder('utf-16le', { fatal: true });
-  if ((a === 0xfe && b === 0xff) || a === 0) return new TextDecoder('utf-16be', { fatal: true });
-  return null;
 }
 
 /** An undefined `chunk` marks the end of the input. */

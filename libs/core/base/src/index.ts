@@ -55,7 +55,7 @@ export { Fifo } from './collections/fifo.js';
 export { DeadlineHeap, type HeapItem } from './collections/deadline-heap.js';
 export { DeadlineWheel, type Ticker } from './collections/deadline-wheel.js';
 export { editDistance } from './text/edit-distance.js';
-export { type FileText, fileText } from './text/file-text.js';
+export { CONTAINS_NUL, type FileText, fileEncoding, fileText } from './text/file-text.js';
 export { secretText, trimSecret } from './text/secret-text.js';
 export { jsonText, quoteText, quotedBytes } from './text/quote-text.js';
 export { ResponseCache, keyHash } from './collections/response-cache.js';

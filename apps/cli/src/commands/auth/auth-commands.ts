@@ -1,5 +1,5 @@
 /** The `user`, `role` and `auth` subcommands. */
-import { EMPTY_BYTES, decodeUtf8, encodeUtf8, prefixRangeEnd } from '@conclave/base';
+import { EMPTY_BYTES, decodeUtf8, encodeUtf8, fileText, prefixRangeEnd } from '@conclave/base';
 import {
   AuthService,
   EtcdError,
@@ -255,7 +255,8 @@ function passwordOf(name: string, password: NewPassword): string {
 
 /** Standard input may be a file from an editor, or a pipe from Windows PowerShell. */
 function decoded(line: string): string {
-  if (!line.includes('\0')) return line.replace(/^\ufeff/, '');
+  const password = fileText(encodeUtf8(line));
+  if (password.ok) return password.text;
   throw new ArgumentError(
     'the password contains NUL bytes, as UTF-16 does; save the file as UTF-8',
   );

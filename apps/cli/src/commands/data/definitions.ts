@@ -58,8 +58,9 @@ keys. With -w yaml, writes a file for apply, which also has the users, roles and
     group: 'files',
     flags: IMPORT,
     about: `Reads the output of conclavectl export, etcdctl get -w json or consul kv export, in
-UTF-8 or UTF-16. Use - to read standard input. Keys that already have the same value are skipped, so
-you can run the command again to resume an interrupted import. Leases are not imported.`,
+UTF-8, or in UTF-16 with a byte order mark. Use - to read standard input. Keys that already have the
+same value are skipped, so you can run the command again to resume an interrupted import. Leases are
+not imported.`,
     examples: [
       'import app.jsonl --dry-run',
       'import app.jsonl --prefix app/ --dest-prefix copy/',

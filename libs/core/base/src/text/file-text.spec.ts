@@ -14,8 +14,6 @@ test.each([
   ['lines ended by CR', Buffer.from(TEXT.replaceAll('\n', '\r'))],
   ['UTF-16 with a BOM', utf16(`\ufeff${TEXT}`, false)],
   ['big-endian UTF-16 with a BOM', utf16(`\ufeff${TEXT}`, true)],
-  ['UTF-16 without a BOM', utf16(TEXT, false)],
-  ['big-endian UTF-16 without a BOM', utf16(TEXT, true)],
 ])('decodes %s', (_, bytes) => {
   expect(fileText(bytes)).toEqual({ ok: true, text: TEXT });
 });
@@ -26,19 +24,18 @@ test('accepts the replacement character and an empty file', () => {
 });
 
 test.each([
-  [
-    'a Windows code page',
-    Buffer.from(TEXT.slice(0, 13), 'latin1'),
-    'line 1 contains the byte 0xfc',
-  ],
+  ['a Windows code page', Buffer.from(TEXT.slice(0, 13), 'latin1'), 'line 1 is not valid UTF-8'],
   [
     'an invalid byte in line 3',
     Buffer.from('a: 1\r\nb: 2\r\nc: \x80', 'latin1'),
-    'line 3 contains the byte 0x80',
+    'line 3 is not valid UTF-8',
   ],
-  ['a character cut at the end', Buffer.from('é').subarray(0, 1), 'line 1 contains the byte 0xc3'],
-  ['half of a pair in UTF-16', utf16('a\ud800b', false), 'not valid UTF-16'],
-  ['UTF-16 cut in a character', utf16('ab', false).subarray(0, 3), 'truncated'],
+  ['a character cut at the end', Buffer.from('é').subarray(0, 1), 'line 1 is not valid UTF-8'],
+  ['half of a pair in UTF-16', utf16('\ufeffa\n\ud800b', false), 'line 2 is not valid UTF-16LE'],
+  ['UTF-16 cut in a character', utf16('\ufeffa', true).subarray(0, 3), 'not valid UTF-16BE'],
+  ['UTF-16 without a BOM', utf16('a: 1', false), 'UTF-16 without a byte order mark'],
+  ['big-endian UTF-16 without a BOM', utf16('a: 1', true), 'UTF-16 without a byte order mark'],
+  ['UTF-32', Uint8Array.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0), 'UTF-32'],
   ['binary data', Uint8Array.of(1, 2, 0, 3), 'NUL bytes'],
 ])('rejects %s and explains the fix', (_, bytes, reason) => {
   const read = fileText(bytes);

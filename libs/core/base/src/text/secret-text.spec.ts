@@ -6,6 +6,8 @@ test.each([
   ['blank lines', Buffer.from('\npä ss\n \n\n')],
   ['a carriage return', Buffer.from('pä ss\r')],
   ['a byte order mark and CRLF', Buffer.from('\ufeffpä ss\r\n')],
+  ['UTF-16 without a byte order mark', Buffer.from('pä ss\n', 'utf16le')],
+  ['big-endian UTF-16 without a byte order mark', Buffer.from('pä ss', 'utf16le').swap16()],
   ['UTF-16', Buffer.from('\ufeffpä ss\r\n\r\n', 'utf16le')],
 ])('a secret is the same with %s', (_, bytes) => {
   expect(secretText(bytes)).toEqual({ ok: true, text: 'pä ss' });

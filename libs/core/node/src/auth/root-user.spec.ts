@@ -24,7 +24,7 @@ test.each(['s3cret\n\n', '\ufeffs3cret\r\n', Buffer.from('\ufeffs3cret\r\n', 'ut
 test.each([
   ['s3cret \n', 's3cret ', 'ends with a space'],
   ['# root\ns3cret\n', '# root\ns3cret', 'several lines'],
-  [Buffer.from('gr\xfcn\n', 'latin1'), 'gr\ufffdn', 'the byte 0xfc'],
+  [Buffer.from('gr\xfcn\n', 'latin1'), 'gr\ufffdn', 'line 1 is not valid UTF-8'],
 ])('%j is used with a warning', (content, password, warning) => {
   expect(read(content)).toEqual([password, expect.stringContaining(warning)]);
 });

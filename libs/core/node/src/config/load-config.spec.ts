@@ -194,8 +194,7 @@ test('accepts UTF-16 and CRLF, and rejects invalid UTF-8', () => {
     maxTxnOps: 5,
   });
   expect(loadError(Buffer.from(text, 'latin1'))).toBe(
-    'cannot read the config file: line 1 contains the byte 0xfc, which is not valid UTF-8; ' +
-      'save the file as UTF-8',
+    'cannot read the config file: line 1 is not valid UTF-8; save the file as UTF-8',
   );
 });
 

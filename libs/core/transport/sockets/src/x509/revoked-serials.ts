@@ -7,12 +7,11 @@
 import { createSecureContext } from 'node:tls';
 
 import { DerReader, encodePem, pemBlocks, Tag } from './der.js';
+import { checkNoUtf16Block } from './pem-file.js';
 
 /** Throws if `bytes` is not a revocation list. */
 export function revokedSerials(bytes: Buffer): ReadonlySet<bigint> {
-  if (bytes.includes(Buffer.from('-----BEGIN X509 CRL', 'utf16le'))) {
-    throw new Error('the revocation list is UTF-16; save the file as UTF-8');
-  }
+  checkNoUtf16Block('the revocation list', bytes);
   const blocks = pemBlocks(bytes, 'X509 CRL');
   // A block that is skipped would leave its certificates valid.
   if (blocks.length !== bytes.toString('latin1').split('-----BEGIN X509 CRL-----').length - 1) {

@@ -133,6 +133,12 @@ describe('a key file as an editor saves it', () => {
     },
   );
 
+  test('in UTF-16 without a byte order mark has one key per line', async () => {
+    const saved = Buffer.from(`${line}\r\n${other}\r\n`, 'utf16le');
+    expect(await codeOf(await sealObject('x', data, keyOf(saved)), keyOf(line))).toBe('ok');
+    expect(await codeOf(await sealObject('x', data, keyOf(other)), keyOf(saved))).toBe('ok');
+  });
+
   test('with several keys encrypts with the first, and opens the objects of earlier releases', async () => {
     const saved = Buffer.from(`\ufeff${line}\r\n${other}\r\n`);
     expect(await codeOf(await sealObject('x', data, keyOf(saved)), keyOf(line))).toBe('ok');
