@@ -81,7 +81,7 @@ metadata:
   managedFields:
   - fieldsV1:
       f:spec:
-        .: {}
+        ".": {}
     manager: kubectl
   name: web
 spec:
@@ -205,6 +205,25 @@ test('bounds the depth of nested input', async () => {
   for (let depth = 0; depth < 2_000; depth++) unknown = field(2, unknown);
   const text = await readableValue(stored('new.io/v1', 'Widget', unknown), HIDE);
   expect(text?.split('\n').length).toBeLessThan(50);
+});
+
+test.each([
+  ['lines', 'a\n'.repeat(100_000)],
+  ['empty lists', Array.from({ length: 100_000 }, () => [])],
+])('bounds the indentation of deeply nested %s', async (_name, content) => {
+  let spec: unknown = content;
+  for (let depth = 0; depth < 100; depth++) spec = { spec };
+  const value = json({ apiVersion: 'a.io/v1', kind: 'A', metadata: {}, spec });
+  expect(await readableValue(value, HIDE)).toMatch(/^# .* too large to show\n$/);
+});
+
+test('quotes the strings that YAML 1.1 reads as other types', async () => {
+  const spec = ['no', 'on', 'y', '1_000', '12:30', '0b1', '0o7', '2024-01-02'];
+  const text = await readableValue(
+    json({ apiVersion: 'a.io/v1', kind: 'A', metadata: {}, spec }),
+    HIDE,
+  );
+  expect(text).toContain(spec.map((item) => `- "${item}"\n`).join(''));
 });
 
 test(`never rejects a damaged object (SEED=${SEED})`, async () => {
