@@ -62,6 +62,7 @@ const LIBRARIES = [
   '@opentelemetry/sdk-metrics',
   '@peculiar/x509',
   'node-forge',
+  'pprof-format',
   'reflect-metadata',
   'yaml',
 ];
@@ -89,7 +90,8 @@ export function bundleLibraries(folder: string, variant: BuildVariant): Promise<
 }
 
 /** Many processes never use these modules, and most `conclavectl` commands use none of them. */
-const LAZY_MODULES = /^(node:(child_process|crypto|(dns|fs|inspector)\/promises|tls)|yaml)$/;
+const LAZY_MODULES =
+  /^(node:(child_process|crypto|(dns|fs|inspector)\/promises|tls)|pprof-format|yaml)$/;
 
 /** Loads each of the LAZY_MODULES when one of its exports is first read. */
 const LAZY_IMPORTS: Plugin = {

@@ -3,6 +3,7 @@
  * tool pprof`, speedscope and Pyroscope. Only the fields that a V8 profile has are written.
  */
 import { gzipSync } from 'node:zlib';
+import { Profile as ProfileMessage, StringTable } from 'pprof-format';
 
 /** One function on a stack. */
 export interface Frame {
@@ -31,116 +32,57 @@ export interface Profile {
   readonly durationMs: number;
 }
 
-/** The field numbers of the `Profile` message. */
-const FIELD = {
-  sampleType: 1,
-  sample: 2,
-  mapping: 3,
-  location: 4,
-  function: 5,
-  strings: 6,
-  timeNanos: 9,
-  durationNanos: 10,
-  periodType: 11,
-  period: 12,
-} as const;
-const NS_PER_MS = 1e6;
+const NS_PER_MS = 1_000_000;
 
 /** Returns the profile gzipped, as tools expect it. */
 export function encodeProfile(profile: Profile): Buffer {
-  const strings = new Numbering<string>();
-  strings.of('');
-  const out = new Message();
-  const typeOf = ([type, unit]: readonly [string, string]): Message => {
-    return new Message().number(1, strings.of(type)).number(2, strings.of(unit));
+  const strings = new StringTable();
+  const sampleType = profile.types.map(([type, unit]) => ({
+    type: strings.dedup(type),
+    unit: strings.dedup(unit),
+  }));
+  // Each distinct frame is one function and one location, with the same ID.
+  const frames = new Map<string, Frame & { readonly id: number }>();
+  const idOf = (frame: Frame): number => {
+    const key = `${frame.name}\n${frame.file}\n${frame.line}`;
+    const known = frames.get(key) ?? { ...frame, id: frames.size + 1 };
+    frames.set(key, known);
+    return known.id;
   };
-  for (const type of profile.types) out.message(FIELD.sampleType, typeOf(type));
-  const frames = new Numbering<string>();
-  const locations: Frame[] = [];
-  for (const { stack, values } of profile.samples) {
-    const ids = stack.map((frame) => {
-      const id = frames.of(`${frame.name}\n${frame.file}\n${frame.line}`);
-      locations[id] ??= frame;
-      return id + 1;
-    });
-    out.message(FIELD.sample, new Message().packed(1, ids).packed(2, values));
-  }
-  // A mapping that declares its functions, files and lines stops tools from trying to symbolize it.
-  const program = strings.of(process.argv[1] ?? 'node');
-  const named = new Message()
-    .number(1, 1)
-    .number(5, program)
-    .number(7, 1)
-    .number(8, 1)
-    .number(9, 1);
-  out.message(FIELD.mapping, named);
-  for (const [at, { name, file, line }] of locations.entries()) {
-    const id = at + 1;
-    const where = new Message().number(1, id).number(2, line);
-    out.message(FIELD.location, new Message().number(1, id).number(2, 1).message(4, where));
-    const text = strings.of(name);
-    const source = new Message().number(1, id).number(2, text).number(3, text);
-    out.message(FIELD.function, source.number(4, strings.of(file)).number(5, line));
-  }
-  const last = profile.types.at(-1) ?? ['', ''];
-  out.message(FIELD.periodType, typeOf(last)).number(FIELD.period, profile.period);
-  out.number(FIELD.timeNanos, Math.round(profile.wallMs) * NS_PER_MS);
-  out.number(FIELD.durationNanos, Math.round(profile.durationMs * NS_PER_MS));
-  for (const text of strings.all()) out.bytes(FIELD.strings, Buffer.from(text));
-  return gzipSync(out.end());
-}
-
-/** Assigns consecutive numbers from 0 to distinct values. */
-class Numbering<T> {
-  readonly #numbers = new Map<T, number>();
-
-  of(value: T): number {
-    const known = this.#numbers.get(value);
-    if (known !== undefined) return known;
-    this.#numbers.set(value, this.#numbers.size);
-    return this.#numbers.size - 1;
-  }
-
-  all(): Iterable<T> {
-    return this.#numbers.keys();
-  }
-}
-
-/** Writes a protobuf message. Numbers must be non-negative integers. */
-class Message {
-  readonly #parts: Buffer[] = [];
-
-  number(field: number, value: number): this {
-    this.#parts.push(varint(field * 8), varint(value));
-    return this;
-  }
-
-  bytes(field: number, value: Buffer): this {
-    this.#parts.push(varint(field * 8 + 2), varint(value.length), value);
-    return this;
-  }
-
-  message(field: number, value: Message): this {
-    return this.bytes(field, value.end());
-  }
-
-  packed(field: number, values: readonly number[]): this {
-    return this.bytes(field, Buffer.concat(values.map(varint)));
-  }
-
-  end(): Buffer {
-    return Buffer.concat(this.#parts);
-  }
-}
-
-function varint(value: number): Buffer {
-  const bytes: number[] = [];
-  let rest = value;
-  // Use division, because values can exceed the 32 bits of bitwise operators.
-  while (rest >= 128) {
-    bytes.push((rest % 128) + 128);
-    rest = Math.floor(rest / 128);
-  }
-  bytes.push(rest);
-  return Buffer.from(bytes);
+  const sample = profile.samples.map(({ stack, values }) => ({
+    locationId: stack.map(idOf),
+    value: [...values],
+  }));
+  const message = new ProfileMessage({
+    stringTable: strings,
+    sampleType,
+    sample,
+    // A mapping that declares its functions, files and lines stops tools from trying to symbolize it.
+    mapping: [
+      {
+        id: 1,
+        filename: strings.dedup(process.argv[1] ?? 'node'),
+        hasFunctions: true,
+        hasFilenames: true,
+        hasLineNumbers: true,
+      },
+    ],
+    location: [...frames.values()].map(({ id, line }) => ({
+      id,
+      mappingId: 1,
+      line: [{ functionId: id, line }],
+    })),
+    function: [...frames.values()].map(({ id, name, file, line }) => ({
+      id,
+      name: strings.dedup(name),
+      systemName: strings.dedup(name),
+      filename: strings.dedup(file),
+      startLine: line,
+    })),
+    periodType: sampleType.at(-1) ?? {},
+    period: profile.period,
+    timeNanos: BigInt(Math.round(profile.wallMs)) * BigInt(NS_PER_MS),
+    durationNanos: Math.round(profile.durationMs * NS_PER_MS),
+  });
+  return gzipSync(message.encode());
 }
