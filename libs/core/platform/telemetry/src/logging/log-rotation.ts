@@ -6,6 +6,9 @@
  * If another program renames or deletes the file, as logrotate does, the next write creates it again. A write
  * that races with the rename can reach the old file after it was compressed. If that file is deleted soon
  * afterwards, the lines are therefore written again, although the compressed file may have them too.
+ *
+ * `rotating-file-stream` can produce these names, but it does not follow such a rename, cannot write
+ * synchronously before an exit, has no age limit, and stops writing after an error.
  */
 import {
   close,
