@@ -9,9 +9,15 @@
  * with a lease also has `"lease"`, the ID in hex. An import needs only the key and value, and the
  * header is optional. The format is stable: any change that breaks readers increments `version`.
  */
-import { decodeStrictUtf8, encodeUtf8, hexId, truncateText } from '@conclave/base';
+import {
+  decodeBase64,
+  decodeStrictUtf8,
+  encodeBase64,
+  encodeUtf8,
+  hexId,
+  truncateText,
+} from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
-import { decodeBase64, encodeBase64 } from './base64.js';
 
 const FORMAT = 'conclave-keys';
 const VERSION = 1;

@@ -2,8 +2,7 @@
  * Reads a file to import, for both the CLI and the console. The format is detected from the content:
  * a Conclave export, the output of `etcdctl get -w json`, or a Consul KV export.
  */
-import { compareBytes, concatBytes, encodeUtf8 } from '@conclave/base';
-import { decodeBase64 } from './base64.js';
+import { compareBytes, concatBytes, decodeBase64, encodeUtf8 } from '@conclave/base';
 import {
   type ExportHeader,
   type FileEntry,

@@ -1,4 +1,3 @@
-export { decodeBase64, encodeBase64 } from './base64.js';
 export { type KeyDifference, changesBetween, differenceKind } from './changes.js';
 export { type EditForm, fromEditorText, mergeEdits, toEditorText } from './edited-value.js';
 export {

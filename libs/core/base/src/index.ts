@@ -8,6 +8,7 @@ export {
   unreachable,
 } from './assert.js';
 export { Backoff, backoffMs, withJitter } from './backoff.js';
+export { decodeBase64, decodeBase64Url, encodeBase64, encodeBase64Url } from './base64.js';
 export { BoundedQueue } from './collections/bounded-queue.js';
 export {
   type ByteString,

@@ -2,8 +2,7 @@
  * Parses X.509 certificates (RFC 5280) for display. Signatures are not verified, and malformed
  * input yields null.
  */
-import { decodeUtf8, toHex } from '@conclave/base';
-import { decodeBase64 } from '@conclave/diff-export';
+import { decodeBase64, decodeUtf8, toHex } from '@conclave/base';
 
 export interface ParsedCertificate {
   /** Such as `CN=ann, O=staff`. */

@@ -2,8 +2,7 @@
  * Converts a protobuf object to the JSON that the API server would return for it. Fields that are not
  * in the schema are preserved under names such as `unknownField7`.
  */
-import { EMPTY_BYTES, decodeEditableText, decodeUtf8 } from '@conclave/base';
-import { encodeBase64 } from '../base64.js';
+import { EMPTY_BYTES, decodeEditableText, decodeUtf8, encodeBase64 } from '@conclave/base';
 import { type FieldContent, RawMessageReader } from '../protobuf-reader.js';
 import {
   DecodeBudget,

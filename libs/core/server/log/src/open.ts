@@ -1,5 +1,12 @@
 /** Creates, opens and dumps logs. */
-import { type Index, type LogDisk, type Term, assert, assertLe } from '@conclave/base';
+import {
+  type Index,
+  type LogDisk,
+  type Term,
+  assert,
+  assertLe,
+  encodeBase64,
+} from '@conclave/base';
 import { EntryType, type HardState, type SnapshotMeta } from '@conclave/wire';
 import { toLogError } from './recovery/segment-scan.js';
 import { GROUP_ALIGN } from './format/group.js';
@@ -149,21 +156,5 @@ export function dumpLog(
 /** One line of the dump: `index term kind base64`. */
 export function dumpLine(entry: DumpedEntry): string {
   const kind = entry.type === EntryType.CONF_CHANGE ? 'conf' : 'norm';
-  return `${entry.index} ${entry.term} ${kind} ${toBase64(entry.data)}`;
-}
-
-const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
-
-function toBase64(bytes: Uint8Array): string {
-  let out = '';
-  for (let i = 0; i < bytes.length; i += 3) {
-    const left = bytes.length - i;
-    const a = bytes[i] as number;
-    const b = left > 1 ? (bytes[i + 1] as number) : 0;
-    const c = left > 2 ? (bytes[i + 2] as number) : 0;
-    out += (DIGITS[a >> 2] as string) + (DIGITS[((a & 3) << 4) | (b >> 4)] as string);
-    out += left > 1 ? (DIGITS[((b & 15) << 2) | (c >> 6)] as string) : '=';
-    out += left > 2 ? (DIGITS[c & 63] as string) : '=';
-  }
-  return out;
+  return `${entry.index} ${entry.term} ${kind} ${encodeBase64(entry.data)}`;
 }

@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, encodeUtf8 } from '@conclave/base';
+import { EMPTY_BYTES, encodeBase64, encodeUtf8 } from '@conclave/base';
 import {
   AuthRoleGrantPermissionRequest,
   AuthRoleRevokePermissionRequest,
@@ -8,7 +8,6 @@ import {
 } from '@conclave/wire';
 import type { AuthChange } from './auth-change.js';
 import { type AuthState, AuthStore, type RoleRecord, type UserRecord } from './auth-store.js';
-import { encodeBase64 } from './base64.js';
 
 const bytes = encodeUtf8;
 

@@ -27,9 +27,9 @@ import {
   PermissionType,
 } from '@conclave/wire';
 import type { AuthChange } from './auth-change.js';
-import { decodeBase64 } from './base64.js';
 import { RecordMap } from './record-map.js';
 import { sortedNames } from './names.js';
+import { decodePasswordHash } from './password-hash.js';
 import { type AuthErrorCode, type Caller, type KeySelection, ROOT } from './types.js';
 import { ALL_PERMISSIONS, type KeyPermissions } from './permission-check.js';
 
@@ -426,7 +426,7 @@ export class AuthStore {
 
 /** Invalid base64 yields an empty hash, which matches no password. */
 function hashOf(hashedPassword: string): Uint8Array {
-  return decodeBase64(hashedPassword) ?? EMPTY_BYTES;
+  return decodePasswordHash(hashedPassword) ?? EMPTY_BYTES;
 }
 
 function isSelection({ key, rangeEnd }: Permission): boolean {

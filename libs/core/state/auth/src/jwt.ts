@@ -5,8 +5,13 @@
  * verified before anything is parsed, and always with the configured algorithm, never the one named
  * in the token. Malformed claims make the token invalid and do not throw.
  */
-import { NUMBER_MAX, decodeUtf8, encodeUtf8 } from '@conclave/base';
-import { decodeBase64Url, encodeBase64Url } from './base64.js';
+import {
+  NUMBER_MAX,
+  decodeBase64Url,
+  decodeUtf8,
+  encodeBase64Url,
+  encodeUtf8,
+} from '@conclave/base';
 
 /** The configured signing keys, implemented with `node:crypto` in production. */
 export interface JwtKeys {

@@ -149,20 +149,11 @@ function expandToInteger(text: string): string | null {
   return sign + significant + '0'.repeat(zeros);
 }
 
-const PAD = 0x3d;
-const MINUS = 0x2d;
-const UNDERSCORE = 0x5f;
-const NO_DIGIT = 0xff;
-
-const STANDARD = digitsOf('+/');
-const URL_SAFE = digitsOf('-_');
-
-function digitsOf(last: string): Uint8Array {
-  const digits = new Uint8Array(256).fill(NO_DIGIT);
-  const alphabet = `ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789${last}`;
-  for (let i = 0; i < alphabet.length; i++) digits[alphabet.charCodeAt(i)] = i;
-  return digits;
-}
+const NOT_STANDARD = /[^A-Za-z0-9+/\r\n]/;
+const NOT_URL_SAFE = /[^A-Za-z0-9_\r\n-]/;
+/** The longest valid start of the padding, after two and after three digits of a group. */
+const PADDING_AFTER_TWO = /^=[\r\n]*(=[\r\n]*)?/;
+const PADDING_AFTER_THREE = /^(=[\r\n]*)/;
 
 /**
  * Decodes base64 in `bytes` fields. The URL-safe alphabet is used if one of its characters occurs.
@@ -173,112 +164,22 @@ function digitsOf(last: string): Uint8Array {
  */
 export function readBase64(bytes: Uint8Array, lo: number, hi: number): Uint8Array {
   if (lo === hi) return EMPTY_BYTES;
-  return new Base64Decoder(unescapeBytes(bytes, lo, hi)).decode();
+  const { buffer, byteOffset, length } = unescapeBytes(bytes, lo, hi);
+  const text = Buffer.from(buffer, byteOffset, length).toString('latin1');
+  // `Buffer` skips invalid characters instead of reporting them.
+  const at = illegalBase64At(text);
+  if (at !== null) throw new JsonError(`illegal base64 data at input byte ${at}`);
+  const decoded = Buffer.from(text, 'base64');
+  return new Uint8Array(decoded.buffer, decoded.byteOffset, decoded.length);
 }
 
-function illegal(at: number): never {
-  throw new JsonError(`illegal base64 data at input byte ${at}`);
-}
-
-function isLineEnd(byte: number): boolean {
-  return byte === 0x0a || byte === 0x0d;
-}
-
-const ON_HEAP_BYTES_MAX = 64;
-
-class Base64Decoder {
-  readonly #text: Uint8Array;
-  #digits = STANDARD;
-  readonly #out: Uint8Array;
-  #size = 0;
-
-  constructor(text: Uint8Array) {
-    this.#text = text;
-    this.#out = new Uint8Array(Math.ceil(text.length / 4) * 3);
-  }
-
-  decode(): Uint8Array {
-    this.#decodeTail(this.#decodeGroups());
-    // A view of a short array would move it out of the V8 heap, into an allocation of its own.
-    if (this.#out.length <= ON_HEAP_BYTES_MAX) return this.#out.slice(0, this.#size);
-    return this.#out.subarray(0, this.#size);
-  }
-
-  /** The fast path: decodes complete groups of four digits, and returns the offset after them. */
-  #decodeGroups(): number {
-    const text = this.#text;
-    const digits = this.#digits;
-    const out = this.#out;
-    let size = 0;
-    let at = 0;
-    for (; at + 4 <= text.length; at += 4) {
-      const a = digits[text[at] as number] as number;
-      const b = digits[text[at + 1] as number] as number;
-      const c = digits[text[at + 2] as number] as number;
-      const d = digits[text[at + 3] as number] as number;
-      if ((a | b | c | d) >= 64) break;
-      out[size++] = (a << 2) | (b >> 4);
-      out[size++] = (b << 4) | (c >> 2);
-      out[size++] = (c << 6) | d;
-    }
-    this.#size = size;
-    return at;
-  }
-
-  /** Decodes from the first padding, line break or incomplete group. */
-  #decodeTail(from: number): void {
-    const text = this.#text;
-    const group = [0, 0, 0, 0];
-    let digits = 0;
-    for (let at = from; at < text.length; at++) {
-      const byte = text[at] as number;
-      if (isLineEnd(byte)) continue;
-      if (byte === PAD) {
-        this.#checkPadding(at, digits);
-        break;
-      }
-      const digit = this.#digits[byte] as number;
-      if (digit === NO_DIGIT) {
-        const isOther = this.#digits === STANDARD && (byte === MINUS || byte === UNDERSCORE);
-        if (!isOther) illegal(at);
-        this.#digits = URL_SAFE;
-        return this.#decodeTail(this.#decodeGroups());
-      }
-      group[digits++] = digit;
-      if (digits < 4) continue;
-      this.#write(group, digits);
-      digits = 0;
-    }
-    if (digits === 1) illegal(text.length - digits);
-    if (digits > 0) this.#write(group, digits);
-  }
-
-  /**
-   * `text[at]` is the first `=` in a group of `digits` digits. Only the rest of the padding may
-   * follow.
-   */
-  #checkPadding(at: number, digits: number): void {
-    const text = this.#text;
-    if (digits < 2) illegal(at);
-    let next = this.#skipLineEnds(at + 1);
-    if (digits === 2) {
-      if (text[next] !== PAD) illegal(next);
-      next = this.#skipLineEnds(next + 1);
-    }
-    if (next < text.length) illegal(next);
-  }
-
-  #skipLineEnds(from: number): number {
-    let at = from;
-    while (at < this.#text.length && isLineEnd(this.#text[at] as number)) at++;
-    return at;
-  }
-
-  #write(group: readonly number[], digits: number): void {
-    const [a = 0, b = 0, c = 0, d = 0] = group;
-    const out = this.#out;
-    out[this.#size++] = (a << 2) | (b >> 4);
-    if (digits > 2) out[this.#size++] = (b << 4) | (c >> 2);
-    if (digits > 3) out[this.#size++] = (c << 6) | d;
-  }
+function illegalBase64At(text: string): number | null {
+  const end = text.search(text.includes('-') || text.includes('_') ? NOT_URL_SAFE : NOT_STANDARD);
+  const body = end < 0 ? text : text.slice(0, end);
+  const digits = body.replaceAll('\n', '').replaceAll('\r', '').length % 4;
+  if (end < 0) return digits === 1 ? text.length - 1 : null;
+  if (digits < 2) return end;
+  const padding = digits === 2 ? PADDING_AFTER_TWO : PADDING_AFTER_THREE;
+  const [valid = '', last] = padding.exec(text.slice(end)) ?? [];
+  return last !== undefined && end + valid.length === text.length ? null : end + valid.length;
 }

@@ -1,5 +1,5 @@
 /** Classifies the requests in etcd's WAL, and hashes the plaintext passwords of older releases. */
-import { encodeBase64 } from '@conclave/auth';
+import { encodeBase64 } from '@conclave/base';
 import {
   AuthUserAddRequest,
   AuthUserChangePasswordRequest,

@@ -4,8 +4,8 @@
  * Changes are authorized when their log entry is applied. Passwords never enter the log, because
  * the receiving member hashes them. Reads are linearizable by default.
  */
-import { ROOT, decodeBase64, encodeBase64, signJwt } from '@conclave/auth';
-import { decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { ROOT, decodePasswordHash, signJwt } from '@conclave/auth';
+import { decodeUtf8, encodeBase64, encodeUtf8 } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
 import {
   AuthDisableRequest,
@@ -96,7 +96,7 @@ export function userAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
  */
 export function userChangePassword(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { name, password, hashedPassword } = AuthUserChangePasswordRequest.decode(body);
-  if (decodeBase64(hashedPassword) === null) return call.fail('bad-auth-management');
+  if (decodePasswordHash(hashedPassword) === null) return call.fail('bad-auth-management');
   if (hashedPassword.length > USUAL_HASH_LENGTH && !api.space.admitToMemory(call)) return;
   const set = (hash: string): void => {
     const request = { name, password: '', hashedPassword: hash };

@@ -12,7 +12,7 @@ test('encodes and decodes like Node.js for every length', () => {
   }
 });
 
-test.each(['a', 'abc', 'ab=c', 'ab*=', 'a===', '-_8='])('rejects %j', (text) => {
+test.each(['a', 'abc', 'ab=c', 'ab*=', 'a===', '-_8=', 'YR==', 'YQ\n=='])('rejects %j', (text) => {
   expect(decodeBase64(text)).toBeNull();
 });
 
