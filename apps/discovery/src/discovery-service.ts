@@ -251,6 +251,6 @@ export function openBackend(
 ): ClusterStore {
   const user = parseCredentials(config.backendUser);
   const tls = readDialSecrets(config.backendFiles, 'backend-');
-  const client = new Client({ endpoints: config.backend, tls, user, roundsMax: 1 });
+  const client = new Client({ endpoints: config.backend, tls, user, maxAttemptsPerEndpoint: 1 });
   return new ClusterStore(config.backendPrefix, limits, { client, clock: SYSTEM_CLOCK, probe });
 }

@@ -40,7 +40,7 @@ async function countInStore(held) {
     if (succeeded) say('stored', count + 1);
     else say('late');
   } catch (error) {
-    say(error.isUnsure ? 'unsure' : 'fault', error.code);
+    say(error.outcomeUnknown ? 'unsure' : 'fault', error.code);
   }
 }
 

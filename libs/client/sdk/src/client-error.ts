@@ -51,8 +51,6 @@ export interface ClientErrorDetails {
   readonly cause?: unknown;
   readonly compactRevision?: number;
   readonly outcomeUnknown?: boolean;
-  /** @deprecated Use `outcomeUnknown`. */
-  readonly isUnsure?: boolean;
   readonly origin?: EndOrigin;
 }
 
@@ -74,8 +72,6 @@ export class ClientError extends ConclaveError<ClientErrorCode> {
    * idempotent.
    */
   readonly outcomeUnknown: boolean;
-  /** @deprecated Use `outcomeUnknown`. */
-  readonly isUnsure: boolean;
   /**
    * Where the failure arose: `unsent` if the request never left the client, `lost` if it was sent but
    * no response arrived, and `handler` if a server or the client itself reported the error.
@@ -87,8 +83,7 @@ export class ClientError extends ConclaveError<ClientErrorCode> {
     this.status = details.status ?? null;
     this.endpoint = details.endpoint ?? null;
     this.compactRevision = details.compactRevision ?? null;
-    this.outcomeUnknown = details.outcomeUnknown ?? details.isUnsure ?? false;
-    this.isUnsure = this.outcomeUnknown;
+    this.outcomeUnknown = details.outcomeUnknown ?? false;
     this.origin = details.origin ?? 'handler';
   }
 }

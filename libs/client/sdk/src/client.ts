@@ -88,7 +88,7 @@ const DIAL_TIMEOUT_MS = 2_000;
 const ENDPOINTS_MAX = 100;
 const CLIENT_PORT = 2379;
 const DEFAULT_ENDPOINT = '127.0.0.1';
-/** In earlier releases, disposing a namespace closed the root client. A program that relies on that hangs. */
+/** A program that expects the disposal of a namespace to close the root client would hang silently. */
 const ROOT_STAYS_OPEN =
   'a namespace was disposed, but its root client still has watches, locks or leases, which keep the ' +
   'process running; to end them, close the root client';
@@ -290,11 +290,6 @@ export class Client extends Recipes {
     if (urls.length === 0) return;
     const scheme = /^\w+(?=:\/\/)/.exec(this.endpoint)?.[0] ?? 'http';
     this.#caller.channels.setUrls(urls.map((url) => normalizeEndpoint(url, scheme)));
-  }
-
-  /** @deprecated Use `setEndpoints`. */
-  useEndpoints(urls: readonly string[]): void {
-    this.setEndpoints(urls);
   }
 
   /**

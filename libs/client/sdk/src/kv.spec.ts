@@ -111,7 +111,7 @@ test("a rejected request has the server's message and an error code", async () =
   await expect(failure).rejects.toMatchObject({
     code: 'invalid-argument',
     message: 'etcdserver: key is not provided',
-    isUnsure: false,
+    outcomeUnknown: false,
   });
 });
 
@@ -190,7 +190,7 @@ test('serializes an entry as JSON', async () => {
 
 test('a replacement endpoint without a scheme inherits https', () => {
   const secure = new Client({ endpoints: ['https://a:2379'] });
-  secure.useEndpoints(['b:2379', 'https://c:1']);
+  secure.setEndpoints(['b:2379', 'https://c:1']);
   expect(secure.endpoints).toEqual(['https://b:2379', 'https://c:1']);
 });
 

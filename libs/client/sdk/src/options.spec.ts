@@ -270,15 +270,3 @@ test.each(['maxAttemptsPerEndpoint', 'roundsMax'])('%s limits retries', async (n
   expect(endpoints.calls).toHaveLength(2);
   expect(warnings).toEqual([]);
 });
-
-test('the deprecated isUnsure and useEndpoints still work', async () => {
-  const endpoints = new ScriptedEndpoints();
-  endpoints.reply = () => ({ end: Status.UNAVAILABLE, origin: 'lost' });
-  const old = new Client({ dial: endpoints.dial });
-  old.useEndpoints(['b:1']);
-  await expect(old.kv.put('a', '')).rejects.toMatchObject({
-    endpoint: 'http://b:1',
-    outcomeUnknown: true,
-    isUnsure: true,
-  });
-});

@@ -36,7 +36,7 @@ function v3Client(discovery: V3Discovery): TokenClient {
     pingIntervalMs: discovery.keepaliveMs,
     tls: { ...secrets, rejectUnauthorized: !discovery.skipVerify },
     user: discovery.user,
-    roundsMax: 1,
+    maxAttemptsPerEndpoint: 1,
   });
   return new V3TokenClient(discovery.token, client);
 }

@@ -16,10 +16,6 @@ export interface ClosableChannel extends Channel {
   readonly progress?: number;
   /** The server is unresponsive. If the endpoint has another, this ends all calls and moves to that. */
   leave?(): void;
-  /** @deprecated The client never calls this method. */
-  ask?(call: unknown): boolean;
-  /** @deprecated The client never calls this method. */
-  giveUp?(call: unknown): void;
 }
 
 /** Creates the channel for an endpoint URL, without connecting yet. */

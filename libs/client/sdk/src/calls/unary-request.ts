@@ -5,7 +5,7 @@
  * according to the method table, or if it had a write ID. After a round over all endpoints, the request
  * backs off and starts another, until its deadline.
  *
- * A write whose form the server rejects is sent again in another (`write-forms.ts`), and later writes wait
+ * A write whose ID the server rejects is sent again without it (`write-forms.ts`), and later writes wait
  * for that (`write-order.ts`).
  *
  * Invariants: the promise settles once, and a settled request leaves no timer, listener or call behind. Once
@@ -20,9 +20,7 @@ import {
   type Metadata,
   Status,
   type StatusCode,
-  TrailerHead,
   WRITE_ID,
-  WRITE_ID_INVALID,
   timerMs,
   validWriteIdMs,
 } from '@conclave/base';
@@ -37,7 +35,7 @@ import type { IdleDisconnect } from './idle-disconnect.js';
 import type { Liveness, MonitoredWrite } from './liveness.js';
 import { toMetadata } from './metadata.js';
 import type { InternalRequestOptions, RequestOptions } from './request-options.js';
-import type { MethodSupport, WriteForm } from './write-forms.js';
+import type { MethodSupport } from './write-forms.js';
 import { type WriteId, type WriteIds, withWriteId } from './write-ids.js';
 import type { OrderedWrite, WriteOrder } from './write-order.js';
 
@@ -66,7 +64,6 @@ export interface RequestOwner {
 /** An attempt that carries a write ID. */
 interface IdAttempt {
   readonly id: WriteId;
-  readonly form: Exclude<WriteForm, 'plain'>;
   /** An empty request is sent instead of the write. */
   readonly isProbe: boolean;
   readonly support: MethodSupport;
@@ -227,12 +224,11 @@ export class UnaryRequest<Q, R>
     this.#credentials = credentials;
     this.#response = null;
     const attempt = (this.#idAttempt = this.#openIdAttempt(order));
-    const path = attempt?.support.pathOf(attempt.form) ?? this.#method.path;
     let call: ClientCall;
     try {
       const channel = this.#caller.channels.get(this.url);
       const metadata = attempt?.id.session.addTo(this.#allMetadata()) ?? this.#allMetadata();
-      call = channel.open(path, metadata, this.#attemptTimeoutMs(), this);
+      call = channel.open(this.#method.path, metadata, this.#attemptTimeoutMs(), this);
     } catch (error) {
       // The settings are invalid, for example a malformed TLS key, so a retry would not help.
       return this.#fail(error);
@@ -257,18 +253,16 @@ export class UnaryRequest<Q, R>
     const writeIds = this.#writeIds;
     if (writeIds === null) return null;
     const support = writeIds.at(this.url).supportOf(this.#method.path);
-    const known = support.form;
-    const isPlain = known === 'plain' || this.#rejectedSessions >= SESSIONS_MAX;
+    const isPlain = support.form === 'plain' || this.#rejectedSessions >= SESSIONS_MAX;
     if (isPlain && this.#openError === null) return null;
-    const form = known === 'plain' ? 'guarded' : known;
-    const isProbe = support.needsProbe(form, this.#body.length);
+    const isProbe = support.needsProbe(this.#body.length);
     order?.attemptStarted();
     if (isProbe || !support.isTried) order?.hold(false);
     support.isTried = true;
     // The last endpoint gets the remaining time.
     const canMove = this.#rounds === 0 && this.#tried + 1 < this.#urls.length;
     if (canMove) this.#caller.liveness.addWrite(this);
-    return { id: (this.#writeId ??= writeIds.take()), form, isProbe, support, order };
+    return { id: (this.#writeId ??= writeIds.take()), isProbe, support, order };
   }
 
   #supportAt(url: string): MethodSupport | undefined {
@@ -316,16 +310,12 @@ export class UnaryRequest<Q, R>
 
   /** Continues after a status that is about the ID or its form. Returns false if it is about the write. */
   #formTested(attempt: IdAttempt, status: StatusCode, message: string, origin: EndOrigin): boolean {
-    const { form, isProbe, support } = attempt;
+    const { isProbe, support } = attempt;
     const validMs = validWriteIdMs(status, message);
     if (validMs !== null) {
       this.#writeIds?.expire(attempt.id, validMs);
       this.#rejectedSessions++;
-    } else if (isProbe && form === 'once') {
-      if (origin === 'unsent' || status === Status.DEADLINE_EXCEEDED) return false;
-      if (message === WRITE_ID_INVALID) support.confirm();
-      else support.block();
-    } else if (!support.reject(form, status, message)) {
+    } else if (!support.reject(status, message)) {
       const isResponse = origin === 'handler' && !isUnreachable(status);
       if (isProbe ? isResponse : status === Status.OK) support.confirm();
       if (!isProbe || !isResponse) return false;
@@ -540,8 +530,6 @@ function isUnreachable(status: StatusCode): boolean {
   return status === Status.UNAVAILABLE || status === Status.DEADLINE_EXCEEDED;
 }
 
-/** Without a trailer, the probe of a `Once` method is invalid, whatever the method. */
-function messageOf({ id, form, isProbe, support }: IdAttempt, body: Uint8Array): Uint8Array {
-  if (form === 'once') return isProbe ? EMPTY_BYTES : withWriteId(body, id, TrailerHead.IGNORED);
+function messageOf({ id, isProbe, support }: IdAttempt, body: Uint8Array): Uint8Array {
   return withWriteId(isProbe ? EMPTY_BYTES : body, id, support.guard);
 }

@@ -1,18 +1,12 @@
 /**
- * The forms in which a write can carry its ID, and which one an endpoint accepts (ADR 31). A server that
- * would ignore the ID rejects both `guarded` and `once`, so an outdated choice never applies a write twice.
- *
- *     guarded --(release 0.3.0)--> once
- *        |  ^                       |
- *        v  | (after a delay)       |
- *       plain <---------------------+
+ * Whether an endpoint accepts a write with its ID (ADR 31). A server that would ignore the ID rejects the
+ * form `guarded`, so an outdated choice never applies a write twice. After a rejection, writes are `plain`
+ * for a while.
  */
 import {
-  ONCE_SUFFIX,
   Status,
   type StatusCode,
   TrailerHead,
-  WRITE_ID_INVALID,
   WRITE_ID_UNSUPPORTED,
   guardOf,
 } from '@conclave/base';
@@ -20,20 +14,17 @@ import { EtcdError, KvService } from '@conclave/wire';
 
 /**
  * - `guarded`: etcd's method name, and a trailer that makes the request invalid for other servers.
- * - `once`: a method name of its own, for release 0.3.0.
  * - `plain`: no ID.
  */
-export type WriteForm = 'guarded' | 'once' | 'plain';
+export type WriteForm = 'guarded' | 'plain';
 
-/** An upgrade may add the support. */
+/** The endpoint may move from etcd to Conclave. */
 const UNSUPPORTED_MS = 60_000;
-/** The server has the support, and a new cluster enables it moments after its start. */
+/** The server has the support, and its cluster may enable it at any moment. */
 const NOT_ENABLED_MS = 1_000;
-/** Longer, because some proxies close the connection if they do not know a method. */
-const BLOCKED_MS = 600_000;
 /** A larger write is not sent on trial, because a slow link has no time to carry it twice. */
 const TRIAL_BYTES_MAX = 16 * 1024;
-/** How gRPC servers and earlier releases report a request that they cannot decode. */
+/** How gRPC servers report a request that they cannot decode. */
 const UNDECODABLE = /unmarshal|deserializ|failed to decode/i;
 
 /** What the client knows about one method of one endpoint. Proxies have rules for each method. */
@@ -42,8 +33,6 @@ export class MethodSupport {
   isTried = false;
   readonly guard: TrailerHead;
   readonly #path: string;
-  /** A transport looks up its headers by path, and would have to hash a new string for each call. */
-  readonly #oncePath: string;
   #form: WriteForm = 'guarded';
   #isConfirmed = false;
   /** Relative to `performance.now()`. */
@@ -52,7 +41,6 @@ export class MethodSupport {
   constructor(path: string) {
     this.guard = guardOf(path);
     this.#path = path;
-    this.#oncePath = path + ONCE_SUFFIX;
   }
 
   get form(): WriteForm {
@@ -60,17 +48,9 @@ export class MethodSupport {
     return this.#form;
   }
 
-  pathOf(form: WriteForm): string {
-    return form === 'once' ? this.#oncePath : this.#path;
-  }
-
-  /**
-   * Reports whether a request without any effect must test the form first. A proxy's rejection of `once`
-   * can look like a lost response, which would leave the outcome of a write unknown.
-   */
-  needsProbe(form: WriteForm, requestBytes: number): boolean {
-    if (this.#isConfirmed || form === 'plain') return false;
-    if (form === 'once') return true;
+  /** Reports whether a request without any effect must test the form `guarded` first. */
+  needsProbe(requestBytes: number): boolean {
+    if (this.#isConfirmed) return false;
     const isEmptyHarmless = this.#path === KvService.put.path || this.#path === KvService.txn.path;
     return isEmptyHarmless && requestBytes > TRIAL_BYTES_MAX;
   }
@@ -79,21 +59,12 @@ export class MethodSupport {
     this.#isConfirmed = true;
   }
 
-  /** Chooses another form if this status rejects `form`, and otherwise returns false. */
-  reject(form: WriteForm, status: StatusCode, message: string): boolean {
+  /** Changes to `plain` if this status rejects a guarded write, and otherwise returns false. */
+  reject(status: StatusCode, message: string): boolean {
     if (message === WRITE_ID_UNSUPPORTED) this.#usePlain(NOT_ENABLED_MS);
-    else if (form === 'once') {
-      if (!isUnknownMethod(status, message)) return false;
-      this.#usePlain(UNSUPPORTED_MS);
-    } else if (message === WRITE_ID_INVALID) this.#use('once');
     else if (this.#isGuardError(status, message)) this.#usePlain(UNSUPPORTED_MS);
     else return false;
     return true;
-  }
-
-  /** Records that a probe in the form `once` did not reach a server. */
-  block(): void {
-    this.#usePlain(BLOCKED_MS);
   }
 
   /** If a lease is not found without the guard either, the earlier error proved nothing about the server. */
@@ -116,10 +87,4 @@ export class MethodSupport {
     this.#form = form;
     this.isTried = this.#isConfirmed = false;
   }
-}
-
-function isUnknownMethod(status: StatusCode, message: string): boolean {
-  const isFromProxy =
-    status === Status.PERMISSION_DENIED && !/^(etcdserver|conclave): /.test(message);
-  return status === Status.UNIMPLEMENTED || isFromProxy;
 }

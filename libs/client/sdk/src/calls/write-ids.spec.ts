@@ -1,7 +1,6 @@
 import {
   Status,
   WRITE_ID,
-  WRITE_ID_INVALID,
   WRITE_ID_UNSUPPORTED,
   WRITE_TRAILER_BYTES,
   parseWriteId,
@@ -27,11 +26,8 @@ import { Channels } from './channels.js';
 
 const OK = { response: {} };
 const LOST = { end: Status.UNAVAILABLE, text: 'reset', origin: 'lost' } as const;
-const UNKNOWN_METHOD = { end: Status.UNIMPLEMENTED, text: 'unknown method' } as const;
 const UNDECODABLE = { end: Status.INTERNAL, text: 'grpc: error unmarshalling request: x' } as const;
 const NOT_ENABLED = { end: Status.UNIMPLEMENTED, text: WRITE_ID_UNSUPPORTED } as const;
-/** The response of release 0.3.0 to a guarded write, and to the probe of a `Once` method. */
-const INVALID_ID = { end: Status.INVALID_ARGUMENT, text: WRITE_ID_INVALID } as const;
 const LARGE = new Uint8Array(100_000);
 const CLUSTER_MS = 0xabc_0000_0000;
 const EXPIRED = { end: Status.FAILED_PRECONDITION, text: writeIdNotCurrent(CLUSTER_MS) } as const;
@@ -101,25 +97,6 @@ test("reports a proxy's denial of a write, and tries no other method", async () 
   expect(sent()).toEqual(['a Put!']);
 });
 
-test('repeats a lost write on release 0.3.0, once both method names are known to reach it', async () => {
-  replyInTurn(INVALID_ID, INVALID_ID, OK, LOST, INVALID_ID, INVALID_ID);
-  await put();
-  await put();
-  const start = (url: string): string[] => [`${url} Put!`, `${url} PutOnce?`, `${url} PutOnce`];
-  expect(sent()).toEqual([...start('a'), 'a PutOnce', ...start('b')]);
-  expect(endpoints.calls[6]?.message).toEqual(endpoints.calls[3]?.message);
-});
-
-test.each<ScriptedReply>([UNKNOWN_METHOD, { end: Status.UNAVAILABLE, text: '503' }, LOST])(
-  'sends ordinary writes to release 0.3.0 if a proxy rejects the Once method: %j',
-  async (rejection) => {
-    replyInTurn(INVALID_ID, rejection);
-    await put();
-    await put();
-    expect(sent()).toEqual(['a Put!', 'a PutOnce?', 'a Put', 'a Put']);
-  },
-);
-
 test.each<[ScriptedReply, string]>([
   [UNDECODABLE, 'a Put'],
   [NOT_ENABLED, 'a Put'],
@@ -151,9 +128,8 @@ test('a lost probe does not make the outcome of its write unknown', async () => 
 
 describe.each([0, 1])('after %i successful writes', (warmUps) => {
   /** Each function returns the server's rejection of the nth attempt with an ID, if any. */
-  test.each<[string, (n: number, id: string, method: string) => ScriptedReply | null]>([
+  test.each<[string, (n: number, id: string) => ScriptedReply | null]>([
     ['etcd', () => UNDECODABLE],
-    ['release 0.3.0', (_n, _id, method) => (method.endsWith('Put') ? INVALID_ID : null)],
     ['a cluster with another clock', (_n, id) => (id.startsWith('0abc') ? null : EXPIRED)],
     ['a cluster that enables IDs', (n) => (n === 0 && warmUps === 0 ? NOT_ENABLED : null)],
   ])('overlapping writes are applied in order by %s', async (_name, rejectionOf) => {
@@ -163,10 +139,9 @@ describe.each([0, 1])('after %i successful writes', (warmUps) => {
     endpoints.delayMs = 60;
     endpoints.reply = (call) => {
       const id = call.metadata.get(WRITE_ID);
-      const isProbe = call.method.endsWith('Once') && !sent().slice(0, -1).includes('a PutOnce?');
-      const rejection = id === undefined ? null : rejectionOf(attempts++, id, call.method);
-      if (!isProbe && rejection === null) accepted.push(call);
-      return isProbe ? INVALID_ID : (rejection ?? OK);
+      const rejection = id === undefined ? null : rejectionOf(attempts++, id);
+      if (rejection === null) accepted.push(call);
+      return rejection ?? OK;
     };
     const values = Array.from({ length: 30 }, (_, i) => i);
     const writes = [];
