@@ -8,7 +8,7 @@
 //
 // Names have the prefix "conclave", because a copy of this file can share a program's package. There,
 // even an import conflicts with a function of the same name, and a field or method with a method that the
-// program has added to the type. The names without the prefix are those of release 0.6.
+// program has added to the type. Do not add a name without the prefix.
 package main
 
 import (
@@ -49,7 +49,6 @@ type Response struct {
 	WriteIDTime int64
 	awaitsLogin bool // LOGIN_FILE has changed, or may change soon.
 
-	conclaveOutdated bool      // The server has no /api/locks.
 	conclaveUnusable bool      // A retry can help only on another server.
 	conclaveFinal    bool      // Every server is unusable.
 	conclaveExpiry   time.Time // When the granted TTL ends.
@@ -62,8 +61,6 @@ func (r Response) OK() bool { return r.Status/100 == 2 }
 func (r Response) err() error {
 	if r.Code == "lock-lost" {
 		return ErrConclaveLockLost
-	} else if r.conclaveOutdated && r.conclaveFinal {
-		return fmt.Errorf("status 404: locks and elections need Conclave 0.7 or later; upgrade the servers")
 	} else if !r.OK() {
 		return fmt.Errorf("status %d: %s", r.Status, strings.TrimSpace(r.Body))
 	}
@@ -79,7 +76,7 @@ func (r Response) conclaveErr(ctx context.Context) error {
 }
 
 func (r Response) conclaveServerFailed() bool {
-	return r.conclaveOutdated || r.Status == 0 || r.Status >= 500 && r.Status != 501 && r.Status != 507
+	return r.Status == 0 || r.Status >= 500 && r.Status != 501 && r.Status != 507
 }
 
 func (r Response) temporary() bool {
@@ -100,7 +97,7 @@ type Client struct {
 	conclaveRenewals atomic.Pointer[http.Transport]
 }
 
-// conclaveMethods has the exported methods that are newer than release 0.6. A program's own method of Client
+// conclaveMethods has exported methods that a program may also declare. A program's own method of Client
 // hides the one here instead of conflicting with it, so this file must not call them through a Client.
 type conclaveMethods struct{ conclaveClient *Client }
 
@@ -283,9 +280,6 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 	if !result.OK() && json.Unmarshal(text, &result) == nil && result.WriteIDTime != 0 {
 		c.startMs.Store(result.WriteIDTime - time.Since(c.start).Milliseconds())
 	}
-	result.conclaveOutdated = result.Code == "route-not-found" && strings.HasPrefix(route, "locks")
-	// During an upgrade, another server may have the route. If there is a token, one has had it.
-	result.conclaveUnusable = result.conclaveOutdated && !strings.Contains(route, "&token=")
 	return result
 }
 

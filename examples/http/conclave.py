@@ -364,9 +364,8 @@ class Client:
         long, in case all are slow."""
         until, count = until or time.monotonic() + self._retry_seconds, max(2, len(self._endpoints))
         timeout, delays, attempt = min(ttl / 2 / count, 10), _delays(ttl), 0
-        outdated: list[int] = []  # The endpoints of the latest consecutive responses without the route.
         while True:
-            sent, attempt, current = time.monotonic(), attempt + 1, self._current
+            sent, attempt = time.monotonic(), attempt + 1
             try:
                 with self._open(
                     method, route, query, headers, body, timeout + query.get("wait", 0)
@@ -379,13 +378,7 @@ class Client:
                     return Response(error.status, {"ETag": None}, b"", sent)
                 if "writeIdTime" in error.fields:
                     self._offset_ms = error.fields["writeIdTime"] - _monotonic_ms()
-                # During an upgrade, another server may have the route. If there is a token, one has had it.
-                is_outdated = _is_outdated(route, error) and "token" not in query
-                outdated = [*outdated, current] if is_outdated else []
-                if len(outdated) >= count and len(set(outdated)) == len(self._endpoints):
-                    message = "locks and elections need Conclave 0.7 or later; upgrade the servers"
-                    raise Error(404, json.dumps({**error.fields, "message": message})) from None
-                if not error.is_temporary or (time.monotonic() > until and not 0 < len(outdated) < count):
+                if not error.is_temporary or time.monotonic() > until:
                     raise
             if attempt % count == 0:
                 timeout = min(2 * timeout, 10)
@@ -415,7 +408,6 @@ class Client:
                         yield response
                         return
                     error = Error(response.status, response.read().decode(errors="replace"))
-                    error.is_temporary |= _is_outdated(route, error)
                     # After 408 and 429, the connection remains, because a handshake would add to an overload.
                     if error.is_temporary and error.status not in (408, 429):
                         avoid()
@@ -586,10 +578,6 @@ def _take(idle: list[tuple[_Connection, float]]) -> _Connection | None:
 def _close_all(idle: list[tuple[_Connection, float]]) -> None:
     while connection := _take(idle):
         connection.http.close()
-
-
-def _is_outdated(route: str, error: Error) -> bool:
-    return route == "locks" and error.code == "route-not-found"
 
 
 def _redirect_of(response: HTTPResponse, url: str) -> tuple[str, str] | None:

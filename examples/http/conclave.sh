@@ -36,23 +36,13 @@ conclave_attempt() {
   event_id=${body##*|} body=${body%|*}
   etag=${body##*|} body=${body%|*}
   status=${body##*|} body=${body%|*}
-  case $status:$route:$body in
-    501:* | 507:*) return 0 ;;
-    404:locks*'"route-not-found"'*)
-      body='locks and elections need Conclave 0.7 or later; upgrade the servers' status=501
+  case $status in
+    501 | 507) ;;
+    000 | 408 | 429 | 5??)
       conclave_failures=$((${conclave_failures:-0} + 1))
-      # During an upgrade, another server may have the route. If there is a token, one has had it.
-      case $route in *'&token='*) return 1 ;; esac
-      # A single endpoint gets two attempts, because it may be a load balancer.
-      conclave_outdated=$((${conclave_outdated:-0} + 1))
-      [ "$conclave_outdated" -ge 2 ] && [ "$conclave_outdated" -ge "$(conclave_endpoints | wc -w)" ] || return 1
-      ;;
-    000:* | 408:* | 429:* | 5??:*)
-      conclave_failures=$((${conclave_failures:-0} + 1)) conclave_outdated=0
       return 1
       ;;
   esac
-  conclave_outdated=0
 }
 
 # conclave_write ROUTE CURL-FLAGS sends a PUT or DELETE with an ID, so that it is applied at most once.

@@ -18,31 +18,21 @@ const HOLD = `conclave_lock '${NAME}' sh -c 'echo held; exec sleep 600'`;
 let cluster: TestCluster;
 let admin: Client;
 let shell: TestProcess;
-let olderUrl: string;
-/** Under `/flaky`, it imitates a newer server that fails once. */
-let flakyRequests = 0;
-/** Under `/mixed`, it imitates a load balancer whose servers return these statuses. */
-let mixed: {
-  readonly statuses: number[];
-  readonly methods: string[];
-  readonly grant?: Record<string, string | number>;
-};
+let proxyUrl: string;
+/** Under `/grant`, the proxy returns these headers. It has no other route. */
+let granting: { readonly headers: Record<string, string | number>; readonly methods: string[] };
 const GRANT = { 'Conclave-TTL': 600, 'Conclave-Lock': 'a/id@7' };
-const older = createServer(({ url, method }, response) => {
-  if (url?.startsWith('/flaky'))
-    return response.writeHead(flakyRequests++ === 0 ? 503 : 200).end('me');
-  if (url?.startsWith('/mixed')) {
-    mixed.methods.push(method!);
-    if (mixed.statuses.shift() === 204) return response.writeHead(204, mixed.grant ?? GRANT).end();
-  }
-  return response.writeHead(404).end('{"code":"route-not-found"}');
+const proxy = createServer(({ url, method }, response) => {
+  if (!url?.startsWith('/grant')) return response.writeHead(404).end('{"code":"route-not-found"}');
+  granting.methods.push(method!);
+  return response.writeHead(204, granting.headers).end();
 });
 
 beforeAll(async () => {
   cluster = await TestCluster.start({ members: 1, gateways: 1 });
   admin = new Client({ endpoints: cluster.members[0]!.clientUrl, timeoutMs: 60_000 });
-  await once(older.listen(0, '127.0.0.1'), 'listening');
-  olderUrl = `http://127.0.0.1:${(older.address() as AddressInfo).port}`;
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  proxyUrl = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
 });
 afterEach(async () => {
   cluster.gateways[0]!.process.kill('SIGCONT');
@@ -50,7 +40,7 @@ afterEach(async () => {
   await admin.kv.delete(prefix(''));
 });
 afterAll(async () => {
-  older.close();
+  proxy.close();
   admin?.close();
   await cluster?.stop();
 });
@@ -143,33 +133,15 @@ test('a holder outlasts its TTL although a gateway is frozen', async () => {
   await outlastsTtl();
 });
 
-test('an older server is an error, unless another has the route', async () => {
-  expect(await start('conclave_lock a echo held', olderUrl).ended).toMatchObject({ code: 1 });
-  expect(shell.output).toMatch(/^cannot acquire the lock a: .* 0\.7 or later.*\n$/);
-  expect(await start('conclave_leader a', olderUrl).ended).toMatchObject({ code: 2 });
-  await start('conclave_lock a echo held', `${olderUrl},${cluster.endpoints}`).ended;
-  expect(shell.output).toBe('held\n');
-});
-
-test('behind a load balancer, a lock is acquired and released despite older servers', async () => {
-  mixed = { statuses: [404, 204, 404, 404, 204], methods: [] };
-  // A grant beyond the requested TTL would look like a clock step, which causes a renewal.
-  await start(`lock_ttl=${GRANT['Conclave-TTL']}; conclave_lock a echo held`, `${olderUrl}/mixed`)
-    .ended;
-  expect({ output: shell.output, methods: mixed.methods }).toEqual({
-    output: 'held\n',
-    methods: ['PUT', 'PUT', 'DELETE', 'DELETE', 'DELETE'],
-  });
+test('a missing route is an error', async () => {
+  expect(await start('conclave_lock a echo held', proxyUrl).ended).toMatchObject({ code: 1 });
+  expect(shell.output).toMatch(/^cannot acquire the lock a: .*route-not-found.*\n$/);
+  expect(await start('conclave_leader a', proxyUrl).ended).toMatchObject({ code: 2 });
 });
 
 test.each(Object.entries(GRANT))('a grant with only %s is released', async (name, value) => {
-  mixed = { statuses: [204, 204], methods: [], grant: { [name]: value } };
-  await start('conclave_lock a echo held', `${olderUrl}/mixed`).ended;
+  granting = { headers: { [name]: value }, methods: [] };
+  await start('conclave_lock a echo held', `${proxyUrl}/grant`).ended;
   expect(shell.output).toMatch(/^cannot acquire the lock a: a proxy .*\n$/);
-  expect(mixed.methods).toEqual(['PUT', 'DELETE']);
-});
-
-test('a failure of the newer server is not a missing route', async () => {
-  await start('conclave_leader a', `${olderUrl},${olderUrl}/flaky`).ended;
-  expect(shell.output).toBe('me\n');
+  expect(granting.methods).toEqual(['PUT', 'DELETE']);
 });

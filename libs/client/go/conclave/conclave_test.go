@@ -28,7 +28,7 @@ import (
 	"time"
 )
 
-// The signatures of release 0.6.
+// The signatures that programs rely on.
 var (
 	_ func() (*Client, error) = NewClient
 	_ interface {
@@ -71,8 +71,6 @@ func canceling(cancel func()) reply {
 }
 
 var done, clusterTime = respond(204, ""), respond(409, `{"writeIdTime":1800000000000}`)
-
-var outdated = reject(404, "route-not-found")
 
 type request struct {
 	*http.Request
@@ -250,35 +248,14 @@ func TestAnotherFailureOfARenewalDoesNotReleaseTheLock(t *testing.T) {
 	}
 }
 
-func TestOlderServerIsAnErrorUnlessAnotherHasTheRoute(t *testing.T) {
-	old := httptest.NewServer(outdated)
-	defer old.Close()
-	client, ctx, _ := connect(t, old.URL)
+func TestMissingRouteIsAnError(t *testing.T) {
+	s := httptest.NewServer(reject(404, "route-not-found"))
+	defer s.Close()
+	client, ctx, _ := connect(t, s.URL)
 	_, _, err := client.Leader(ctx, "a")
 	for _, err := range []error{err, client.RunLocked(ctx, "a", longTTL, nil), client.FollowLeader(ctx, "a", nil)} {
-		expect(t, strings.Contains(fmt.Sprint(err), "0.7 or later"), true)
+		expect(t, strings.Contains(fmt.Sprint(err), "route-not-found"), true)
 	}
-	client, ctx, _ = connect(t, old.URL, serve(t, grant("600")).URL)
-	expect(t, client.RunLocked(ctx, "a", longTTL, idle), nil)
-}
-
-func TestFailureOfTheNewerServerIsNotAMissingRoute(t *testing.T) {
-	failure, leader := reject(503, "unavailable"), respond(200, "me")
-	for _, urls := range [][]string{
-		{serve(t, outdated, outdated).URL, serve(t, failure, leader).URL},
-		{serve(t, outdated, failure, outdated, leader).URL},
-	} {
-		client, ctx, _ := connect(t, urls...)
-		value, _, err := client.Leader(ctx, "a")
-		expect(t, []any{value, err}, []any{"me", nil})
-	}
-}
-
-func TestRenewalAndReleaseOutlastOlderServers(t *testing.T) {
-	s := serve(t, grant("300"), outdated, outdated, reject(409, "lock-lost"), outdated, outdated)
-	client, ctx, _ := connect(t, s.URL)
-	expect(t, client.RunLocked(ctx, "a", longTTL, untilLost), ErrConclaveLockLost)
-	expect(t, s.methods(), "PUT POST POST POST DELETE DELETE DELETE")
 }
 
 func serveTLS(t *testing.T, clientAuth tls.ClientAuthType) *httptest.Server {
@@ -460,9 +437,9 @@ func TestClientThatAProgramHasBuiltRenewsWithItsTransport(t *testing.T) {
 	expect(t, s.methods(), "PUT POST DELETE")
 }
 
-// A program adds a method for each field and method in the file that release 0.6 did not have.
+// A program adds a method for each field and method in the file, except for the reserved names.
 func TestProgramCanDeclareEveryNewName(t *testing.T) {
-	released := strings.Fields(`Status ETag Body Code WriteIDTime awaitsLogin OK err temporary
+	reserved := strings.Fields(`Status ETag Body Code WriteIDTime awaitsLogin OK err temporary
 		http endpoints current start startMs accepted readLogin attempt Send sendWithin Write writeWithin ListKeys
 		Register keepKey RunLocked Follow FollowWithStaleness
 		Key Token client held lose renew Delete Value Revision Headers Response Client NewClient _`)
@@ -487,7 +464,7 @@ func TestProgramCanDeclareEveryNewName(t *testing.T) {
 	slices.Sort(names)
 	program := "package conclave\nvar _ = ConclaveLock{``, 0, nil, nil, nil}\n"
 	for _, name := range slices.Compact(names) {
-		if slices.Contains(released, name) || strings.HasPrefix(name, "conclave") {
+		if slices.Contains(reserved, name) || strings.HasPrefix(name, "conclave") {
 			continue
 		}
 		program += fmt.Sprintf("func %s() {}\nfunc (*Client) %[1]s() {}\nfunc (Response) %[1]s() {}\n", name)

@@ -33,7 +33,7 @@ def redirect(location, status=307):
     return status, {"Location": location}, ""
 
 
-OUTDATED, LOST = error(404, "route-not-found"), error(409, "lock-lost")
+LOST = error(409, "lock-lost")
 CLUSTER_TIME = (409, {}, '{"writeIdTime":1800000000000}')
 
 
@@ -189,31 +189,11 @@ class Locks(Case):
                 self.assertEqual(methods(server), "PUT POST")
             self.assertEqual(methods(server), "PUT POST DELETE")
 
-    def test_an_older_server_is_an_error_unless_another_has_the_route(self):
-        old = self.serve(*[OUTDATED] * 9)
-        with self.assertRaisesRegex(conclave.Error, "0.7 or later"), self.client(old).lock("a"):
+    def test_a_missing_route_is_an_error(self):
+        client = self.client(self.serve(*[error(404, "route-not-found")] * 9))
+        with self.assertRaisesRegex(conclave.Error, "404"), client.lock("a"):
             self.fail("held")
-        self.assertRaisesRegex(conclave.Error, "0.7 or later", self.client(old).leader, "a")
-        with self.client(old, self.serve(grant())).lock("a") as lock:
-            self.assertEqual(lock.token, 9)
-
-    def test_a_failure_of_the_newer_server_is_not_a_missing_route(self):
-        failing = (error(503, "unavailable"), (200, {}, "me"))
-        client = self.client(self.serve(OUTDATED, OUTDATED), self.serve(*failing))
-        self.assertEqual(client.leader("a"), "me")
-        balancer = self.serve(OUTDATED, failing[0], OUTDATED, failing[1])
-        self.assertEqual(self.client(balancer).leader("a"), "me")
-
-    def test_an_older_server_counts_once_if_another_thread_returns_to_it(self):
-        client = self.client(self.serve(OUTDATED, OUTDATED), self.serve((200, {}, "me")))
-        moves = [0]
-        with mock.patch("time.sleep", lambda _: moves and setattr(client, "_current", moves.pop())):
-            self.assertEqual(client.leader("a"), "me")
-
-    def test_a_renewal_and_a_release_outlast_older_servers(self):
-        server = self.serve(grant(300), OUTDATED, OUTDATED, LOST, OUTDATED, OUTDATED)
-        with self.lost_lock(server):
-            self.assertEqual(methods(server), "PUT POST POST POST DELETE DELETE DELETE")
+        self.assertRaisesRegex(conclave.Error, "404", client.leader, "a")
 
     def test_a_follower_receives_each_leader_once(self):
         none, same = error(404, "key-not-found"), (304, {}, "")
@@ -310,7 +290,7 @@ class Compatibility(Case):
             self.assertRaisesRegex(conclave.Error, "307", self.client(server).get, "k")
         self.assertEqual(methods(server), "POST GET GET")
 
-    def test_the_signatures_of_release_0_6_remain(self):
+    def test_the_public_signatures_remain(self):
         released = {
             conclave.Client.get: "key",
             conclave.Client.list: "prefix delimiter=None",
