@@ -15,7 +15,6 @@ export {
   lostRevocations,
   mergeRevocationLists,
   readRevocationList,
-  signedRevocationLists,
   signedSerials,
 } from './revocation-list.js';
 export { makeSelfSigned } from './self-signed.js';

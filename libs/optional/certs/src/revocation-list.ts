@@ -10,7 +10,7 @@ const LABEL = 'X509 CRL';
 const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const LISTS = /-----BEGIN X509 CRL-----[^-]+-----END X509 CRL-----/g;
 
-/** The key through which Compose hosts share their lists until the upgrade from 0.5.0 is finalized. */
+/** Stored data can have signed revocation lists in this key. Nothing writes it, and members import it. */
 export const PUBLISHED_LISTS_KEY = '_conclave/revoked-certificates';
 
 export interface Revocation {

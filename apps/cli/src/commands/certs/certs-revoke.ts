@@ -34,14 +34,7 @@ import {
   writeRevocations,
 } from './certificate-directory.js';
 import { flagsText, readDays } from './certs-command.js';
-import {
-  commitRevocation,
-  isUnsupported,
-  oldGateways,
-  publishList,
-  publishedSerials,
-  requireAllMembers,
-} from './cluster-revocation.js';
+import { commitRevocation, publishedSerials, requireAllMembers } from './cluster-revocation.js';
 import { withDirectoryLock } from './directory-lock.js';
 import { CERTS_REVOKE } from './flags.js';
 import { isHostsDirectory, revokedByMember } from './issued-serials.js';
@@ -128,7 +121,7 @@ function isIssuedIn(directory: string, certFile: string): boolean {
 }
 
 async function revokeInCluster(cluster: Endpoints, call: RevokeCall): Promise<void> {
-  const { directory, names, out, err } = call;
+  const { directory, names, out } = call;
   const isHost = isHostsDirectory(directory);
   // On a host without the CA's key, only the list keeps `renewal` from installing the next certificate.
   if (names.length > 0 && isHost) requireCa(directory, 'the revocation list');
@@ -139,22 +132,16 @@ async function revokeInCluster(cluster: Endpoints, call: RevokeCall): Promise<vo
     async (name) => (await cluster.request(AuthService.userList, {})).users.includes(name),
     [...published, ...(revokedByMember() ?? [])],
   );
-  let outdated: string[];
   try {
     if (plan.hasServer) await requireAllMembers(cluster);
     // The revocation may include the certificate of this connection, so it is the last request.
-    outdated = await oldGateways(cluster);
     await commitRevocation(cluster, plan, call.force);
   } catch (error) {
-    return fallBackToList(cluster, call, plan, error);
+    return fallBackToList(call, plan, error);
   }
   out.print(`The cluster has committed the revocation of ${names.join(', ') || listIn(directory)}`);
   if (signsList(call)) out.print(summaryText(await writeRevocations(call, plan)));
   retireUsers(call, plan);
-  if (outdated.length === 0) return;
-  const text = `these gateways run a release before 0.6.0, and enforce only --client-crl-file: ${outdated.join(', ')}; upgrade or stop them`;
-  if (!call.isListUseful) throw new Error(text);
-  err.print(`Warning: ${text}`);
 }
 
 /** If a user's files remained, the next `certs renew` would issue a valid certificate. */
@@ -166,7 +153,6 @@ function retireUsers(call: RevokeCall, { users }: RevocationPlan): void {
 }
 
 async function fallBackToList(
-  cluster: Endpoints,
   call: RevokeCall,
   plan: RevocationPlan,
   cause: unknown,
@@ -176,22 +162,11 @@ async function fallBackToList(
   const failure = (advice: string): Error => new Error(`${reason}\n${advice}`, { cause });
   // Servers may load the list, and every later revocation commits it.
   if (reason.includes(CERTIFICATE_IN_USE)) throw failure('Nothing was changed.');
-  const advice = adviceAfter(cause, plan);
-  if (plan.hasServer && !isUnsupported(cause) && !isListUseful) throw failure(advice);
+  const advice = adviceAfter(plan);
+  if (plan.hasServer && !isListUseful) throw failure(advice);
   const summary = signsList(call) ? await writeRevocations(call, plan) : null;
   try {
-    if (isUnsupported(cause) && isHostsDirectory(directory)) {
-      if (summary !== null) out.print(summaryText(summary));
-      await publishList(cluster, directory).catch((error: unknown) => {
-        throw failure(
-          `${advice} The list has not reached the other hosts either: ${failureText(error)}`,
-        );
-      });
-      out.print(`Within a minute, all hosts reject the certificates in ${listIn(directory)}`);
-      err.print(
-        'Warning: until the upgrade is finalized, this command may miss certificates that another host has issued; run it on every host',
-      );
-    } else if (summary !== null && isListUseful && (isUnsupported(cause) || !hasEndpoints)) {
+    if (summary !== null && isListUseful && !hasEndpoints) {
       out.line(offlineText(directory, summary));
       err.print(`Warning: ${reason}`);
     } else {
@@ -205,9 +180,7 @@ async function fallBackToList(
   }
 }
 
-function adviceAfter(cause: unknown, { hasServer }: RevocationPlan): string {
-  if (isUnsupported(cause))
-    return 'Upgrade the cluster to 0.6.0 or later, finalize the upgrade, and repeat this command.';
+function adviceAfter({ hasServer }: RevocationPlan): string {
   return hasServer
     ? "A server's certificate is revoked only while all members respond. Start or remove those that are down, and repeat this command."
     : 'Correct the error, and repeat this command.';
