@@ -164,16 +164,8 @@ function loginReason(error: ClientError): string {
 }
 
 async function fetchIdentity(client: Client): Promise<Identity> {
-  try {
-    const { caller, callerIsAdmin, certificateUser } = await fetchOwnReport(client);
-    return { user: caller, isAdmin: callerIsAdmin, certificateUser };
-  } catch (error) {
-    // An older member behind a newer gateway. Each page reports what is unsupported.
-    if (error instanceof ClientError && error.code === 'unimplemented') {
-      return { user: '', isAdmin: true, certificateUser: '' };
-    }
-    throw error;
-  }
+  const { caller, callerIsAdmin, certificateUser } = await fetchOwnReport(client);
+  return { user: caller, isAdmin: callerIsAdmin, certificateUser };
 }
 
 /** Returns the error's message without the `etcdserver:` or `conclave:` prefix. */

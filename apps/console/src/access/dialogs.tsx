@@ -1,6 +1,5 @@
 /** The context of the Access page, and the dialogs that add and change users and roles. */
 import type { AuthChange, AuthErrorCode } from '@conclave/auth';
-import { AuthService, ClientError } from '@conclave/sdk';
 import {
   AuthRoleAddRequest,
   AuthRoleGrantPermissionRequest,
@@ -170,7 +169,7 @@ export function AddUser(): VNode {
 }
 
 export function ChangePassword({ user }: { readonly user: string }): VNode {
-  const { me, state } = useAccess();
+  const { me } = useAccess();
   const [password, setPassword] = useState('');
   const request = AuthUserChangePasswordRequest.create({ name: user, password });
   return (
@@ -178,7 +177,7 @@ export function ChangePassword({ user }: { readonly user: string }): VNode {
       title={`Change password for ${user}`}
       button="Change"
       changes={password === '' ? null : [{ type: 'user-change-password', request }]}
-      then={() => verifyPassword(user, password, state.enabled, user === me)}
+      then={async () => (user === me ? renewLogin(user, password) : undefined)}
     >
       <Field label="New password" isSecret value={password} onInput={setPassword} />
       <p class="muted">
@@ -190,24 +189,10 @@ export function ChangePassword({ user }: { readonly user: string }): VNode {
   );
 }
 
-/**
- * Logs in with the new password. Releases up to 0.5.0 accept a password for a user that was created
- * without one, but ignore it.
- */
-async function verifyPassword(
-  name: string,
-  password: string,
-  isAuthEnabled: boolean,
-  isMe: boolean,
-): Promise<void> {
+/** A change of the password ends the user's sessions, so this one logs in again. */
+async function renewLogin(name: string, password: string): Promise<void> {
   const { value: now } = session;
-  if (isMe && now.type === 'open' && now.hasLoggedIn) return openSession({ name, password });
-  if (!isAuthEnabled || now.type !== 'open') return;
-  await now.client.request(AuthService.authenticate, { name, password }).catch((error: unknown) => {
-    if (!(error instanceof ClientError) || !error.message.includes('no password user')) throw error;
-    const text = `User ${name} was created without a password. To set one, delete the user and add it again.`;
-    throw new ClientError('failed-precondition', text);
-  });
+  if (now.type === 'open' && now.hasLoggedIn) await openSession({ name, password });
 }
 
 export function GrantRole({ user }: { readonly user: string }): VNode {

@@ -6,7 +6,7 @@ import { Field } from '../components/controls.js';
 import { Card, Page } from '../components/layout.js';
 import { QueryView } from '../components/query-view.js';
 import { RollbackButton } from '../history/rollback-dialog.js';
-import { type ClusterSnapshot, POLL_INTERVAL_MS, isAdmin } from '../overview/cluster-snapshot.js';
+import { type ClusterSnapshot, POLL_INTERVAL_MS } from '../overview/cluster-snapshot.js';
 import { fetchSnapshot } from '../overview/requests.js';
 import { useQuery } from '../query.js';
 import { BackupsCard } from './backups-card.js';
@@ -29,7 +29,7 @@ function Cards({ of: snapshot }: { readonly of: ClusterSnapshot }): VNode {
   return (
     <>
       {continuous !== null && <ContinuousBackupCard of={continuous} nowMs={nowMs} />}
-      {source !== undefined && isAdmin(snapshot) && (
+      {source !== undefined && snapshot.isAdmin && (
         <>
           <RestorableRanges memberID={source.member.ID} />
           <RollbackCard />
@@ -37,7 +37,7 @@ function Cards({ of: snapshot }: { readonly of: ClusterSnapshot }): VNode {
       )}
       <BackupsCard
         members={members.map(({ member }) => member)}
-        isAdmin={isAdmin(snapshot)}
+        isAdmin={snapshot.isAdmin}
         isContinuous={continuous !== null}
       />
     </>

@@ -37,8 +37,6 @@ function describeError(
         'Permission denied',
         `${user} does not have the required role or permission.`,
       ];
-    case 'unimplemented':
-      return ['quiet', 'Not supported by this member', 'Upgrade the member to use this feature.'];
     case 'unavailable':
     case 'timeout': {
       const then = isRetried

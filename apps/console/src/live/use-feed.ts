@@ -101,7 +101,7 @@ function createSource(client: Client, watch: Watch, first: number): ChangeSource
         const { moments, header } = await client.request(InsightService.moments, request);
         return new RevisionTimes(moments, header?.revision ?? 0);
       } catch {
-        // The member may run an older release. An unknown time is better than a wrong one.
+        // An unknown time is better than a wrong one.
         return new RevisionTimes([], Number.MAX_SAFE_INTEGER);
       }
     },

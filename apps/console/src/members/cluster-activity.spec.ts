@@ -33,7 +33,7 @@ test('the timeline shows each event once, at its earliest observation, newest fi
 });
 
 describe('requestFromMembers', () => {
-  const OLDER = new ClientError('unimplemented', 'unknown method');
+  const DENIED = new ClientError('permission-denied', 'permission denied');
   const DOWN = new ClientError('unavailable', 'not connected');
   const request = (...errors: (Error | null)[]): Promise<unknown> =>
     requestFromMembers([...MEMBERS, Member.create({ ID: 4n })], async (id) => {
@@ -42,14 +42,14 @@ describe('requestFromMembers', () => {
       return id;
     });
 
-  test('names the members that are down or run an older release', async () => {
-    expect(await request(null, OLDER, DOWN)).toEqual({
+  test('names the members that are down', async () => {
+    expect(await request(null, DOWN, DOWN)).toEqual({
       responses: [{ name: 'm1', response: 1n }],
-      omissions: 'No response from m3. Not reported by the older release on m2.',
+      omissions: 'No response from m2, m3.',
     });
   });
 
-  test('fails as unimplemented if no running member supports the request', async () => {
-    await expect(request(DOWN, OLDER, OLDER)).rejects.toBe(OLDER);
+  test('reports a denial if no member responds', async () => {
+    await expect(request(DOWN, DENIED, DENIED)).rejects.toBe(DENIED);
   });
 });

@@ -5,7 +5,7 @@ import { type ClusterEvent, ClusterEventType, type Member } from '@conclave/wire
 
 export interface MemberResponses<T> {
   readonly responses: readonly { readonly name: string; readonly response: T }[];
-  /** Names the members that did not respond or run an older release. Empty if there are none. */
+  /** Names the members that did not respond. Empty if there are none. */
   readonly omissions: string;
 }
 
@@ -26,16 +26,10 @@ export async function requestFromMembers<T>(
     if (result.status === 'fulfilled') responses.push({ name, response: result.value });
     else failures.push({ name, error: result.reason as ClientError });
   }
-  const older = failures.filter(({ error }) => error.code === 'unimplemented');
-  const silent = failures.filter(({ error }) => error.code !== 'unimplemented');
-  const cause =
-    silent.find(({ error }) => error.code === 'permission-denied') ?? older[0] ?? silent[0];
+  const cause = failures.find(({ error }) => error.code === 'permission-denied') ?? failures[0];
   if (responses.length === 0 && cause !== undefined) throw cause.error;
-  const list = (label: string, of: typeof failures): string =>
-    of.length === 0 ? '' : `${label} ${of.map(({ name }) => name).join(', ')}. `;
-  const omissions =
-    list('No response from', silent) + list('Not reported by the older release on', older);
-  return { responses, omissions: omissions.trimEnd() };
+  const names = failures.map(({ name }) => name).join(', ');
+  return { responses, omissions: names && `No response from ${names}.` };
 }
 
 // Merges the members' events into one list. Several members observe each election and

@@ -22,7 +22,6 @@ import {
   type ClusterSnapshot,
   type MemberSnapshot,
   POLL_INTERVAL_MS,
-  isAdmin,
 } from '../overview/cluster-snapshot.js';
 import { fetchSnapshot } from '../overview/requests.js';
 import { useQuery } from '../query.js';
@@ -37,7 +36,7 @@ export function MembersPage(): VNode {
   const [done, setDone] = useState('');
   const { params } = route.value;
   const joins = params['join'] ?? '';
-  const canChange = snapshot.value !== null && isAdmin(snapshot.value);
+  const canChange = snapshot.value?.isAdmin === true;
   const blocker = snapshot.value && blockerOf(snapshot.value);
   const members = snapshot.value?.cluster.members.map(({ member }) => member) ?? [];
   return (
@@ -101,17 +100,16 @@ function ChangesDisabled({ reason }: { readonly reason: string }): VNode {
   );
 }
 
-function aboutText({ cluster, lacksReports }: ClusterSnapshot): string {
+function aboutText({ cluster }: ClusterSnapshot): string {
   const { text, voters, quorum } = faultTolerance(cluster.members);
   const size = `${countOf(voters, 'voting member')}; quorum requires ${quorum}.`;
-  if (lacksReports) return size;
   const outage = describeWriteOutage(diagnoseCluster(cluster));
   return `${outage === null ? text : `Critical: ${outage}`}. ${size}`;
 }
 
 /** Returns why no membership change can work or is safe, or null. */
-function blockerOf({ cluster, lacksReports }: ClusterSnapshot): string | null {
-  return lacksReports ? null : changeBlocker(diagnoseCluster(cluster));
+function blockerOf({ cluster }: ClusterSnapshot): string | null {
+  return changeBlocker(diagnoseCluster(cluster));
 }
 
 // Lists each member with its role, restart safety and actions.

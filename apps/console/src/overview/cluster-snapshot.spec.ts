@@ -1,6 +1,13 @@
 import { MetricsText, assessRestart, diagnoseCluster, faultTolerance } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
-import { AlarmType, Member, ReportResponse, ResponseHeader, StatusResponse } from '@conclave/wire';
+import {
+  AlarmType,
+  Member,
+  ReportResponse,
+  ResponseHeader,
+  StatusErrorKind,
+  StatusResponse,
+} from '@conclave/wire';
 import {
   METRICS_READ,
   type ReportResult,
@@ -36,7 +43,6 @@ const down = new ClientError(
   'failed-precondition',
   'conclave: member m3 is not connected (reported by m1)',
 );
-const older = new ClientError('unimplemented', 'unknown method Report');
 
 test('healthy members produce no findings', () => {
   const { cluster } = snapshotWith(reportOf(1n), reportOf(2n), reportOf(3n));
@@ -64,21 +70,13 @@ test('reports why a member is down without repeating its name', () => {
   expect(assessRestart(cluster.members[0]!, cluster.members, evidence).may).toBe('no');
 });
 
-test('counts a member of an older release as available', () => {
-  const { cluster, members, lacksReports } = snapshotWith(reportOf(1n), reportOf(2n), older);
-  expect([members[2]?.isOlderRelease, lacksReports]).toEqual([true, false]);
-  expect(diagnoseCluster(cluster)).toEqual([]);
-  expect(faultTolerance(cluster.members).available).toBe(3);
-  expect(snapshotWith(older, older).lacksReports).toBe(true);
-});
-
 test('takes alarms from the member with the highest applied index', () => {
   const alarms = [{ memberID: 1n, alarm: AlarmType.NOSPACE }];
   const ahead = reportOf(2n);
   const status = StatusResponse.create({ leader: 1n, version: '3.7.1', raftAppliedIndex: 7 });
   const { cluster } = snapshotWith(reportOf(1n), { ...ahead, status, alarms });
   expect(cluster.alarms).toEqual(alarms);
-  expect(snapshotWith(older).cluster.alarms).toBeNull();
+  expect(snapshotWith(down).cluster.alarms).toBeNull();
 });
 
 test('evidence expires with the age of the poll, or as soon as a later request fails', () => {
@@ -96,7 +94,12 @@ test('evidence expires with the age of the poll, or as soon as a later request f
 
 test('the headline is healthy only if the facts are fresh and writes are accepted', () => {
   const titleOf = (errors: string[], isFresh: boolean): string => {
-    const status = StatusResponse.create({ leader: 1n, version: '3.7.1', errors });
+    const errorDetails = errors.map((_, index) => ({
+      index,
+      kind: StatusErrorKind.MIGRATING,
+      peerID: 0n,
+    }));
+    const status = StatusResponse.create({ leader: 1n, version: '3.7.1', errors, errorDetails });
     const { cluster } = snapshotWith(...[1n, 2n, 3n].map((id) => ({ ...reportOf(id), status })));
     return healthHeadline(cluster.members, diagnoseCluster(cluster), isFresh).title;
   };
@@ -122,17 +125,11 @@ test('the write path is tested only while proposals are pending, or until it wor
 
 test('sorts prefixes by size, including their history', () => {
   const prefixes = [
-    { prefix: 'many/', keys: 1_000, versions: 1_000, bytesEstimate: 10_000 },
-    { prefix: 'large/', keys: 10, versions: 10, bytesEstimate: 30_000 },
-    { prefix: 'changed/', keys: 10, versions: 110, bytesEstimate: 5_000 },
-    { prefix: 'unknown/', keys: 1, versions: 1, bytesEstimate: null },
-  ];
-  const usage = parseKeyspaceUsage(JSON.stringify({ keys: 1_021, prefixes }));
-  expect(usage.prefixes.map(({ prefix }) => prefix)).toEqual([
-    'changed/',
-    'large/',
-    'many/',
-    'unknown/',
-  ]);
-  expect(usage).toMatchObject({ keys: 1_021, historyBytes: 50_000 });
+    { prefix: 'many/', keys: 1_000, bytes: 10_000, historyBytes: 0 },
+    { prefix: 'large/', keys: 10, bytes: 30_000, historyBytes: 0 },
+    { prefix: 'changed/', keys: 10, bytes: 5_000, historyBytes: 50_000 },
+  ].map(({ prefix, ...total }) => ({ prefix, ...total, bytesEstimate: total.bytes, total }));
+  const usage = parseKeyspaceUsage(JSON.stringify({ keys: 1_020, prefixes }));
+  expect(usage.prefixes.map(({ prefix }) => prefix)).toEqual(['changed/', 'large/', 'many/']);
+  expect(usage).toMatchObject({ keys: 1_020, historyBytes: 50_000 });
 });

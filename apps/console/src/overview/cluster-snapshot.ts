@@ -59,9 +59,8 @@ export type ReportResult = ReportResponse | ClientError;
 
 export interface MemberSnapshot {
   readonly facts: MemberFacts;
-  /** Null if the member is down or its release does not support reports. */
+  /** Null if the member is down. */
   readonly report: ReportResponse | null;
-  readonly isOlderRelease: boolean;
 }
 
 export interface ClusterSnapshot {
@@ -76,8 +75,6 @@ export interface ClusterSnapshot {
   readonly cluster: ClusterFacts;
   /** The user may change the cluster. */
   readonly isAdmin: boolean;
-  /** No member supports reports, or the member that serves the console does not. */
-  readonly lacksReports: boolean;
 }
 
 export interface PollResults {
@@ -139,7 +136,6 @@ export function buildSnapshot({ startedMs, atMs, results, ...rest }: PollResults
       nowMs: Math.max(...reports.map(({ nowMs }) => nowMs), reports.length === 0 ? atMs : 0),
     },
     isAdmin: reports.some(({ callerIsAdmin }) => callerIsAdmin),
-    lacksReports: members.every(({ isOlderRelease }) => isOlderRelease),
   };
 }
 
@@ -149,27 +145,22 @@ function memberSnapshot(
   receivedMs: number,
 ): MemberSnapshot {
   const nothing = { hash: null, certificateEndMs: null, faults: [] };
-  const url = member.clientURLs[0] ?? 'nowhere';
   if (!(response instanceof Error)) {
     const { status, header, metrics, nowMs } = response;
     const facts: MemberFacts = {
       ...nothing,
       member,
-      url,
+      url: member.clientURLs[0] ?? 'nowhere',
       status: status === null ? null : { ...status, header },
       metrics: new MetricsText(metrics),
       clockMs: nowMs - receivedMs,
     };
-    return { facts, report: response, isOlderRelease: false };
+    return { facts, report: response };
   }
   const unknown = { ...nothing, member, status: null, metrics: null, clockMs: null };
-  const isOlderRelease = response.code === 'unimplemented';
-  // A member that rejects the method as unimplemented is reachable.
-  if (isOlderRelease) return { facts: { ...unknown, url }, report: null, isOlderRelease };
   return {
     facts: { ...unknown, url: null, faults: [shortReason(response.message, member.name)] },
     report: null,
-    isOlderRelease,
   };
 }
 
@@ -207,7 +198,6 @@ function hasPendingProposals(report: ReportResult): boolean {
 // Computes storage usage by prefix from an `Insight.Top` response.
 
 export interface PrefixUsage extends PrefixFacts {
-  readonly total: NonNullable<PrefixFacts['total']>;
   /** The current data and history that no nested prefix accounts for. */
   readonly ownBytes: number;
 }
@@ -223,21 +213,13 @@ export interface KeyspaceUsage {
 interface TopPage {
   readonly keys?: number;
   readonly prefixes?: readonly (PrefixFacts & {
-    readonly versions: number;
-    readonly historyBytes?: number;
+    readonly historyBytes: number;
   })[];
 }
 
 export function parseKeyspaceUsage(json: string): KeyspaceUsage {
   const { keys = 0, prefixes = [] } = JSON.parse(json) as TopPage;
-  const sized = prefixes.map((one) => {
-    const bytes = one.bytesEstimate ?? 0;
-    // Older releases do not report history. Assume that old versions are as large as current ones.
-    const each = one.keys === 0 ? 0 : bytes / one.keys;
-    const historyBytes = one.historyBytes ?? Math.max(0, one.versions - one.keys) * each;
-    const total = one.total ?? { keys: one.keys, bytes, historyBytes };
-    return { ...one, historyBytes, total, ownBytes: bytes + historyBytes };
-  });
+  const sized = prefixes.map((one) => ({ ...one, ownBytes: one.bytesEstimate + one.historyBytes }));
   return {
     keys,
     prefixes: sized.toSorted((a, b) => totalBytes(b) - totalBytes(a)),
@@ -247,11 +229,4 @@ export function parseKeyspaceUsage(json: string): KeyspaceUsage {
 
 export function totalBytes({ total }: PrefixUsage): number {
   return total.bytes + total.historyBytes;
-}
-
-/** Only a hint for showing buttons. The cluster authorizes each change. */
-export function isAdmin({ members }: ClusterSnapshot): boolean {
-  return members.some(
-    ({ report, isOlderRelease }) => isOlderRelease || report?.callerIsAdmin === true,
-  );
 }

@@ -114,7 +114,7 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
     quotas: quotas.value === null ? [] : [quotas.value],
     backup: backup.value,
   };
-  const findings = snapshot.lacksReports ? [] : diagnoseCluster(facts);
+  const findings = diagnoseCluster(facts);
   const isBlocked = changeBlocker(findings) !== null;
   const mayCompact = snapshot.isAdmin && !isBlocked && !hasCorruption(findings);
   return (
@@ -163,13 +163,6 @@ interface HeadlineProps {
 }
 
 function Headline({ snapshot, findings, isFresh }: HeadlineProps): VNode {
-  if (snapshot.lacksReports) {
-    return (
-      <Notice tone="quiet" title="This member runs an older release that does not report status">
-        Open the console on another member, or finish the upgrade.
-      </Notice>
-    );
-  }
   const { members } = snapshot.cluster;
   const { available, voters, quorum } = faultTolerance(members);
   return (
@@ -201,11 +194,7 @@ function MemberCard({ one, all, evidence, isBlocked }: MemberCardProps): VNode {
         <MemberRole of={facts} all={all} />
       </header>
       {report === null ? (
-        <p class="muted">
-          {one.isOlderRelease
-            ? 'This member runs an older release that does not report status.'
-            : facts.faults.join('; ')}
-        </p>
+        <p class="muted">{facts.faults.join('; ')}</p>
       ) : (
         <Facts
           of={[
@@ -334,8 +323,8 @@ export function LoadCard({ members }: { readonly members: readonly MemberFacts[]
       />
       {incomplete.length > 0 && (
         <p class="muted">
-          History is incomplete for {incomplete.map(memberDisplayName).join(', ')} (unreachable,
-          recently started, or running an older release), so rates may be too low.
+          History is incomplete for {incomplete.map(memberDisplayName).join(', ')} (unreachable or
+          recently started), so rates may be too low.
         </p>
       )}
     </section>

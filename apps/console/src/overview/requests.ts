@@ -147,7 +147,7 @@ export async function fetchLatestBackup(
   return newest === undefined ? null : { atMs: newest.timeMs, bytes: newest.bytes };
 }
 
-/** Returns null if the request fails, for example on an older release. Requires the root role. */
+/** Returns null if the request fails. Requires the root role. */
 export function fetchQuotas(
   client: Client,
   signal: AbortSignal,

@@ -12,7 +12,6 @@ export interface TopPage {
     readonly lagging: number;
     readonly events: number;
   }[];
-  /** Absent in older releases. */
   readonly clients?: readonly ClientRow[];
   readonly requests?: readonly {
     readonly prefix: string;
@@ -62,12 +61,12 @@ export function busiestPrefixes(pages: readonly TopPage[]): readonly PrefixRow[]
     string,
     { writes: number; reads: number; keys: number | null; bytes: number | null }
   >();
-  for (const { prefix, keys, bytesEstimate, total } of pages[0]?.prefixes ?? []) {
+  for (const { prefix, total } of pages[0]?.prefixes ?? []) {
     rows.set(prefix, {
       writes: 0,
       reads: 0,
-      keys: total?.keys ?? keys,
-      bytes: total?.bytes ?? bytesEstimate,
+      keys: total.keys,
+      bytes: total.bytes,
     });
   }
   for (const { prefix, reads, writes } of pages.flatMap((page) => page.requests ?? [])) {

@@ -27,7 +27,7 @@ test.each([
   ]);
 });
 
-test('does not report equally slow members, or compare them with an earlier release', () => {
+test('does not report equally slow members, or compare them with one that reports no delays', () => {
   expect(findings({ network: 0.2 }, { disk: 0.1 }, {})).toEqual([]);
 });
 

@@ -18,7 +18,7 @@ export function checkEntryPoints(facts: ClusterFacts): readonly Finding[] {
 
 function checkGateways({ members, expectsGateways, nowMs }: ClusterFacts): Finding[] {
   const reporting = members.flatMap(({ metrics }) => metrics ?? []);
-  // A member of an earlier release has no such metric, and may have all the gateways.
+  // etcd has no such metric.
   if (
     reporting.length === 0 ||
     reporting.some((one) => one.value('conclave_server_gateways') !== 0)

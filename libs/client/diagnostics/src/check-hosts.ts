@@ -132,8 +132,8 @@ function checkBuilds(members: readonly MemberFacts[]): readonly Finding[] {
     const { version } = one.status;
     const feature = one.metrics?.value('conclave_supported_feature_number') ?? null;
     versions.add(version);
-    // Status returns the version of the etcd API. Only version 0.1.0 lacks the metric.
-    const release = one.metrics?.label('conclave_build_info', 'version') ?? '0.1.0';
+    // Status returns the version of the etcd API.
+    const release = one.metrics?.label('conclave_build_info', 'version') ?? 'unknown';
     const build =
       feature === null
         ? `etcd API ${version}`

@@ -23,7 +23,7 @@ const commandsOf = (finding?: Diagnosis) =>
     isCommand ? text.replaceAll('conclavectl ', '') : [],
   );
 
-/** n1 runs an older release, and n2 has a higher limit. The quota is 1,000 bytes. */
+/** n1 reports no memory usage, and n2 has a higher limit. The quota is 1,000 bytes. */
 function cluster(metrics: string, dbSize = 10): MemberFacts[] {
   const status = { ...(memberOf(3).status as StatusResponse), dbSize };
   return [memberOf(1), memberOf(2, { metrics: state(0.1) }), memberOf(3, { metrics, status })];
@@ -102,7 +102,10 @@ describe('the memory for stored data', () => {
     const prefixes = [
       { prefix: 'many/', keys: 900, versions: 900, bytesEstimate: 9_000 },
       { prefix: 'hot\x1b/', keys: 1, versions: 5_000, bytesEstimate: 1 },
-    ];
+    ].map((one) => ({
+      ...one,
+      total: { keys: one.keys, bytes: one.bytesEstimate, historyBytes: 0 },
+    }));
     const owner = (metrics: string) =>
       diagnose(cluster(metrics), { prefixes })[0]?.what.split('; ')[1];
     expect(owner(state(0.8, 'keys', 'a\\"\\\\\x1b/'))).toBe('the prefix a"\\\\x1b/ has the most');

@@ -54,7 +54,7 @@ function ownerText({ kind, owner }: ServerMemory, prefixes: readonly PrefixFacts
   if (!['versions', 'keys', 'leases'].includes(kind)) return '';
   const unit = kind === 'versions' ? 'version' : 'key';
   const largest = prefixes
-    .map(({ prefix, keys, versions = 0 }) => ({ prefix, count: unit === 'key' ? keys : versions }))
+    .map(({ prefix, keys, versions }) => ({ prefix, count: unit === 'key' ? keys : versions }))
     .filter(({ count }) => count > 0)
     .toSorted((a, b) => b.count - a.count)
     .slice(0, PREFIXES_REPORTED)

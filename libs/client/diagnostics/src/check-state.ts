@@ -127,15 +127,10 @@ function checkSpace({ members, prefixes }: ClusterFacts, isAlarmed: boolean): re
     worst === null
       ? ''
       : `: ${memberDisplayName(worst.one)} uses ${formatBytes(worst.used)} of ${formatBytes(worst.quota)}`;
-  const largest = (prefixes ?? [])
-    .slice(0, PREFIXES_REPORTED)
-    .map(({ prefix, bytesEstimate, total }) => {
-      const history =
-        total === undefined
-          ? 'without history'
-          : `plus ${formatBinaryBytes(total.historyBytes)} of history`;
-      return `${escapeText(prefix)} ${formatBinaryBytes(total?.bytes ?? bytesEstimate ?? 0)} ${history}`;
-    });
+  const largest = (prefixes ?? []).slice(0, PREFIXES_REPORTED).map(({ prefix, total }) => {
+    const history = formatBinaryBytes(total.historyBytes);
+    return `${escapeText(prefix)} ${formatBinaryBytes(total.bytes)} plus ${history} of history`;
+  });
   const largestText = largest.length === 0 ? '' : `; largest prefixes: ${largest.join(', ')}`;
   const cure = spaceAdvice(members, isFull, isNear);
   if (!isFull) {

@@ -16,7 +16,7 @@ export type DiscoveryState =
       readonly leader: string;
       readonly cause: string;
       readonly reason: string;
-      /** Unix time in milliseconds. Null if the leader's release does not report it. */
+      /** Unix time in milliseconds. Null if the metric is missing or invalid. */
       readonly sinceMs: number | null;
     };
 

@@ -43,11 +43,11 @@ export interface PrefixFacts {
   readonly prefix: string;
   readonly keys: number;
   /** Uncompacted versions, including tombstones. Excludes nested prefixes. */
-  readonly versions?: number;
-  /** Excludes history and nested prefixes. Older releases estimate it, and may report null. */
-  readonly bytesEstimate: number | null;
-  /** Includes nested prefixes, like the usage of a quota. Absent in older releases. */
-  readonly total?: { readonly keys: number; readonly bytes: number; readonly historyBytes: number };
+  readonly versions: number;
+  /** Excludes history and nested prefixes. */
+  readonly bytesEstimate: number;
+  /** Includes nested prefixes, like the usage of a quota. */
+  readonly total: { readonly keys: number; readonly bytes: number; readonly historyBytes: number };
 }
 
 export interface BackupFacts {

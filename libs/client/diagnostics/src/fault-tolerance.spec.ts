@@ -1,7 +1,7 @@
-import type { StatusResponse } from '@conclave/wire';
+import { StatusErrorKind, type StatusResponse } from '@conclave/wire';
 import type { MemberFacts } from './facts.js';
 import { assessRestart, faultTolerance } from './fault-tolerance.js';
-import { DOWN, clusterOf, memberOf } from './testing/members.js';
+import { DOWN, clusterOf, errorOf, memberOf } from './testing/members.js';
 
 const FRESH = { isFresh: true, isServing: true };
 
@@ -45,7 +45,7 @@ test('a member that is catching up, has no leader or has a stalled disk does not
   expect(verdicts(withThird({ raftAppliedIndex: -9_000 }))).toEqual(['no', 'no', 'yes']);
   expect(verdicts(withThird({ leader: 0n }))).toEqual(['no', 'no', 'yes']);
   expect(faultTolerance(withThird({ leader: 0n })).spare).toBe(0);
-  const stalled = withThird({ errors: ['conclave: the disk has stalled'] });
+  const stalled = withThird(errorOf(StatusErrorKind.DISK_STALLED));
   expect(verdicts(stalled)).toEqual(['no', 'no', 'yes']);
   expect(faultTolerance(stalled).spare).toBe(0);
 });

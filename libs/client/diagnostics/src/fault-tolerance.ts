@@ -89,7 +89,6 @@ function quorumBlocker(one: MemberFacts, members: readonly MemberFacts[]): Resta
     const reasons = problems.length === 0 ? '' : ` (${problems.join(', ')})`;
     return { may: 'no', because: `the cluster would have no quorum${reasons}` };
   }
-  // Members of an older release respond without a status.
   const unverified = others.filter((other) => responded(other) && other.status === null);
   if (unverified.length <= surplus) return null;
   return {

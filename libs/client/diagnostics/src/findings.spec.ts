@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { AlarmType, HashKVResponse, type StatusResponse } from '@conclave/wire';
+import { AlarmType, HashKVResponse, StatusErrorKind, type StatusResponse } from '@conclave/wire';
 import {
   CODES,
   type ClusterFacts,
@@ -10,7 +10,14 @@ import {
 } from './facts.js';
 import { describeInterruptions, describeWriteOutage, diagnoseCluster } from './findings.js';
 import { MetricsText } from './metrics-text.js';
-import { DAY_MS, type MemberOverrides, NOW_MS, clusterOf, memberOf } from './testing/members.js';
+import {
+  DAY_MS,
+  type MemberOverrides,
+  NOW_MS,
+  clusterOf,
+  errorOf,
+  memberOf,
+} from './testing/members.js';
 
 function diagnose(
   members: readonly MemberFacts[],
@@ -129,7 +136,7 @@ test('does not report a version mismatch for a member without metrics', () => {
 });
 
 test('reports different releases with the same feature number', () => {
-  const members = ['0.2.0', '0.3.0', '0.3.0'].map((version, i) => {
+  const members = ['1.0.0', '1.1.0', '1.1.0'].map((version, i) => {
     const metrics = `conclave_supported_feature_number 11\nconclave_build_info{version="${version}"} 1`;
     return memberOf(i + 1, { metrics });
   });
@@ -214,8 +221,10 @@ test('without a quorum, no finding advises a command that needs one', () => {
 });
 
 test('a fork is critical, and no finding advises replacing the forked member', () => {
-  const errors = ['conclave: the history has forked from that of member 3'];
-  const status = { ...(memberOf(1).status as StatusResponse), errors };
+  const status = {
+    ...(memberOf(1).status as StatusResponse),
+    ...errorOf(StatusErrorKind.FORKED, 3n),
+  };
   const findings = diagnose([memberOf(1, { status }), ...clusterOf('oox').slice(1)]);
   expect(findings).toMatchObject([
     { code: 'forked', level: 'trouble', what: expect.stringContaining('n3 has forked') },
@@ -224,8 +233,10 @@ test('a fork is critical, and no finding advises replacing the forked member', (
 });
 
 test('a fork from former members is resolved by stopping them', () => {
-  const errors = ['conclave: the history has forked from that of member 3'];
-  const status = { ...(memberOf(1).status as StatusResponse), errors };
+  const status = {
+    ...(memberOf(1).status as StatusResponse),
+    ...errorOf(StatusErrorKind.FORKED, 3n),
+  };
   expect(diagnose([memberOf(1, { status })])[0]).toMatchObject({
     code: 'forked',
     cure: expect.stringContaining('stop them. To use one again'),
@@ -283,14 +294,14 @@ describe('states in which writes fail', () => {
   });
   const all = (fields: Partial<StatusResponse>): readonly MemberFacts[] =>
     [1, 2, 3].map((n) => memberOf(n, withStatus(fields)));
-  const migration = 'conclave: this cluster follows another one (conclavectl migrate): writes wait';
+  const migration = errorOf(StatusErrorKind.MIGRATING);
   const noLeader = { leader: 0n, errors: ['etcdserver: no leader'] };
-  const stalled = withStatus({ errors: ['conclave: the disk has stalled'] });
+  const stalled = withStatus(errorOf(StatusErrorKind.DISK_STALLED));
   const timeouts = { readFault: 'timeout', writeFault: 'timeout' };
 
   test.each<[string, Finding['rejectsWrites'], readonly MemberFacts[], Partial<ClusterFacts>]>([
-    ['migrating', 'cluster', all({ errors: [migration] }), {}],
-    ['migrating', 'cluster', all({ errors: [migration] }), { readFault: 'initial copy' }],
+    ['migrating', 'cluster', all(migration), {}],
+    ['migrating', 'cluster', all(migration), { readFault: 'initial copy' }],
     ['no-space', 'cluster', three(), { alarms: [{ memberID: 3n, alarm: AlarmType.NOSPACE }] }],
     ['no-space', 'cluster', all({ errors: ['memberID:3 alarm:NOSPACE '] }), { alarms: null }],
     ['no-space', 'cluster', three(withStatus({ dbSize: 1_000 })), {}],
@@ -318,7 +329,7 @@ describe('states in which writes fail', () => {
   });
 
   test('a follower that has not yet applied the switch does not indicate a migration', () => {
-    expect(diagnose(three(withStatus({ raftAppliedIndex: 99, errors: [migration] })))).toEqual([]);
+    expect(diagnose(three(withStatus({ raftAppliedIndex: 99, ...migration })))).toEqual([]);
   });
 
   test('an unrecognized status error is never reported as healthy', () => {

@@ -6,9 +6,7 @@ import { releaseText } from './upgrade.js';
 export interface GatewayRow {
   readonly key: string;
   readonly name: string;
-  /** Empty if the gateway, or every member that lists it, runs release 356e954 or earlier. */
   readonly version: string;
-  /** Empty if the gateway, or every member that lists it, runs version 0.1.0. */
   readonly commit: string;
   /** Several, if the gateway reaches members from different addresses. */
   readonly addresses: readonly string[];
@@ -28,19 +26,15 @@ export function gatewayRows(
 ): GatewayRow[] {
   const rows = new Map<string, GatewayRow>();
   for (const { name: member, response } of reports) {
-    const counts = new Map<string, number>();
     for (const link of response.gateways) {
       const { instance, name, address, connectedMs, version, commit, ignoresMember } = link;
-      // Older gateways have no instance ID, so those that share a name and a host are counted.
-      const origin = `${name} ${address}`;
-      if (instance === 0n) counts.set(origin, (counts.get(origin) ?? 0) + 1);
-      const key = instance === 0n ? `${origin} ${counts.get(origin)}` : String(instance);
+      const key = String(instance);
       const known = rows.get(key);
       rows.set(key, {
         key,
         name,
-        version: version || (known?.version ?? ''),
-        commit: commit || (known?.commit ?? ''),
+        version,
+        commit,
         addresses: union(known?.addresses, [address]),
         members: union(known?.members, ignoresMember ? [] : [member]),
         ignoredMembers: union(known?.ignoredMembers, ignoresMember ? [member] : []),
@@ -60,5 +54,5 @@ function union(known: readonly string[] | undefined, added: readonly string[]): 
 
 /** Returns the gateway's version and commit, for display. */
 export function gatewayRelease({ version, commit }: GatewayRow): string {
-  return escapeText(releaseText(version, commit)) || 'not reported (an older release)';
+  return escapeText(releaseText(version, commit));
 }

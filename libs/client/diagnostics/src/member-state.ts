@@ -1,12 +1,6 @@
 /** Derives each member's availability, role and lag from its facts. */
 import { hexId } from '@conclave/base';
-import {
-  type AlarmMember,
-  AlarmType,
-  EtcdError,
-  type StatusErrorDetail,
-  StatusErrorKind,
-} from '@conclave/wire';
+import { type AlarmMember, AlarmType, EtcdError, StatusErrorKind } from '@conclave/wire';
 import type { MemberFacts, MemberStatusFacts } from './facts.js';
 
 /** The apply backlog, in entries, above which a member rejects requests. */
@@ -88,8 +82,8 @@ export function parseStatusErrors({ status }: MemberFacts): StatusErrors {
   for (const [index, error] of status?.errors.entries() ?? []) {
     const [, id = '0', name = ''] = ALARM.exec(error) ?? [];
     const alarm = ALARM_TYPES.get(name);
-    const { kind, peerID } =
-      status?.errorDetails.find((detail) => detail.index === index) ?? detailOfOldRelease(error);
+    const { kind, peerID = 0n } =
+      status?.errorDetails.find((detail) => detail.index === index) ?? {};
     if (alarm !== undefined) alarms.push({ memberID: BigInt(id), alarm });
     else if (kind === StatusErrorKind.FORKED) forkedPeers.push(peerID);
     else if (kind === StatusErrorKind.MIGRATING) isMigrating = true;
@@ -97,18 +91,6 @@ export function parseStatusErrors({ status }: MemberFacts): StatusErrors {
     else if (error !== EtcdError.NO_LEADER) unrecognized.push(error);
   }
   return { alarms, isMigrating, isDiskStalled, forkedPeers, unrecognized };
-}
-
-/** Members of release 0.3.0 and earlier send no details, only these texts. */
-function detailOfOldRelease(error: string): Omit<StatusErrorDetail, 'index'> {
-  const { FORKED, MIGRATING, DISK_STALLED, UNSPECIFIED } = StatusErrorKind;
-  const peer = /^conclave: the history has forked from that of member ([\da-f]{1,16})\b/.exec(
-    error,
-  );
-  if (peer !== null) return { kind: FORKED, peerID: BigInt(`0x${peer[1]}`) };
-  if (/^conclave: .*migrat/.test(error)) return { kind: MIGRATING, peerID: 0n };
-  const isStalled = error === 'conclave: the disk has stalled';
-  return { kind: isStalled ? DISK_STALLED : UNSPECIFIED, peerID: 0n };
 }
 
 /** Returns the member that has applied the most entries. A lagging member may report outdated errors. */

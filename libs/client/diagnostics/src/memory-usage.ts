@@ -1,4 +1,4 @@
-/** Reads and describes `conclave_memory_usage_ratio`. Servers of release 0.6 and earlier lack it. */
+/** Reads and describes `conclave_memory_usage_ratio`. */
 import { type MemoryBudgetName, type MemoryUsage, escapeText } from '@conclave/base';
 import type { MetricsText, Sample } from './metrics-text.js';
 

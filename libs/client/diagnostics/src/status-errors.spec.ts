@@ -18,15 +18,6 @@ test('errors with details are recognized whatever their text', () => {
   expect(parse({ errors, errorDetails })).toEqual({ ...ALL, alarms: [], unrecognized: [] });
 });
 
-test('the errors of release 0.3.0 are recognized by their text', () => {
-  const errors = [
-    'conclave: this cluster is the target of a migration and rejects writes until you run conclavectl migrate switch or migrate abort',
-    'conclave: the disk has stalled',
-    'conclave: the history has forked from that of member ab, which started from a different state',
-  ];
-  expect(parse({ errors })).toEqual({ ...ALL, alarms: [], unrecognized: [] });
-});
-
 test('an error of a kind that a later release has added is reported as it is', () => {
   const errors = ['conclave: cannot migrate the log'];
   const errorDetails = [{ index: 0, kind: 99 as StatusErrorKind, peerID: 0n }];

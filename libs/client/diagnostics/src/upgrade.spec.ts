@@ -7,19 +7,17 @@ const numbers = (cluster: number, supported: number): string =>
 const PENDING = 'conclave_upgrade_pending 1\n';
 const UPGRADED = `${numbers(9, 10)}${PENDING}conclave_upgrade_pending_feature{number="10",summary="x"} 1\n`;
 const METRICS: Readonly<Record<string, string>> = {
-  o: numbers(9, 9),
+  o: `${numbers(9, 9)}conclave_upgrade_pending 0`,
   b: numbers(9, 9) + PENDING,
   n: UPGRADED,
   s: `${UPGRADED}conclave_upgrade_finalize_in_seconds{number="10"} 7500`,
   h: `${UPGRADED}conclave_upgrade_held 1`,
   f: `${numbers(10, 10)}conclave_upgrade_pending 0`,
-  a: numbers(6, 6),
-  m: numbers(6, 10) + PENDING,
 };
 
 /**
- * One character per member: old, beside a newer member, new, scheduled, held, finalized, ancient
- * (8a0dfd4), migrated from that release, or `x` for no response.
+ * One character per member: old, beside a newer member, new, scheduled, held, finalized,
+ * or `x` for no response.
  */
 function membersOf(kinds: string): Parameters<typeof upgradeStatus>[0] {
   return [...kinds].map((kind, i) => {
@@ -31,7 +29,6 @@ function membersOf(kinds: string): Parameters<typeof upgradeStatus>[0] {
 test.each([
   ['noo', 'in-progress', /^possible, .* 9$/, 'not scheduled until you upgrade n2 and n3'],
   ['xbb', 'in-progress', /^possible, .* 9$/, 'not scheduled until you upgrade n2 and n3'],
-  ['maa', 'in-progress', /^possible only by replacing/, 'not scheduled until you upgrade'],
   ['sss', 'pending', /^possible,/, 'automatic, in 2 hours 5 minutes'],
   ['nnn', 'pending', /^possible,/, '--auto-finalize-after=never'],
   ['shs', 'pending', /^possible,/, 'held'],
@@ -51,7 +48,8 @@ test.each([
   ['ssf', 'finalized', false],
   ['fxx', 'finalized', false],
   ['sxx', 'unknown', null],
-  ['ooo', 'unknown', null],
+  ['ooo', 'finalized', false],
+  ['xxx', 'unknown', null],
 ])('%s is %s, and promises no downgrade', (kinds, state, canDowngrade) => {
   const status = upgradeStatus(membersOf(kinds));
   expect(status).toMatchObject({ state, canDowngrade, finalizeInSeconds: null });

@@ -16,9 +16,6 @@ export const UPGRADE_METRICS: SeriesPrefix[] = [
   'conclave_upgrade_',
 ];
 
-/** The feature number of release 356e954, the first that can reopen a newer release's data. */
-const REVERSIBLE_FEATURE_MIN = 9;
-
 type UpgradeMember = Pick<MemberFacts, 'member' | 'metrics'>;
 
 export interface UpgradeStatus {
@@ -26,7 +23,7 @@ export interface UpgradeStatus {
    * - `finalized`: the cluster uses every feature that its members support.
    * - `in-progress`: some members run an older release.
    * - `pending`: all responding members are upgraded, and the upgrade is not finalized.
-   * - `unknown`: too few members responded, or none has a release with finalization.
+   * - `unknown`: too few members responded.
    */
   readonly state: 'finalized' | 'in-progress' | 'pending' | 'unknown';
   /** The cluster's feature number, or null if no member reported it. */
@@ -71,11 +68,10 @@ export function upgradeStatus(members: readonly UpgradeMember[]): UpgradeStatus 
   const isHeld = values('conclave_upgrade_held', current).includes(1);
   const seconds = values('conclave_upgrade_finalize_in_seconds', current);
   const isScheduled = state === 'pending' && !isHeld && seconds.length > 0;
-  const isReversible = state !== 'finalized' && (feature ?? 0) >= REVERSIBLE_FEATURE_MIN;
   return {
     state,
     feature,
-    canDowngrade: state === 'unknown' ? null : isReversible,
+    canDowngrade: state === 'unknown' ? null : state !== 'finalized',
     isHeld,
     finalizeInSeconds: isScheduled ? Math.max(...seconds) : null,
     enables: pendingFeatures(current),
@@ -99,12 +95,10 @@ function pendingFeatures(members: readonly UpgradeMember[]): UpgradeStatus['enab
   return [...summaries].map(([number, summary]) => ({ number, summary }));
 }
 
-export function downgradeText({ state, canDowngrade, feature }: UpgradeStatus): string {
+export function downgradeText({ canDowngrade, feature }: UpgradeStatus): string {
   if (canDowngrade === null) return 'unknown';
   if (canDowngrade) return `possible, to a release that supports feature number ${feature}`;
-  return state === 'finalized'
-    ? `only to a release that supports feature number ${feature}; see docs/guides/operators/upgrade.md`
-    : 'possible only by replacing the upgraded members; see docs/guides/operators/upgrade.md';
+  return `only to a release that supports feature number ${feature}; see docs/guides/operators/upgrade.md`;
 }
 
 /** Describes when an upgrade that is in progress or pending will be finalized. */
@@ -152,12 +146,11 @@ export function checkUpgrade(members: readonly UpgradeMember[]): readonly Findin
   ];
 }
 
-/** Returns null for version 0.1.0, which does not report its commit. */
 export function commitOf(metrics: MetricsText | null): string | null {
   return metrics?.label('conclave_build_info', 'commit') ?? null;
 }
 
-/** Formats a version with its commit, such as `0.2.0 (1a2b3c4d)`. */
+/** Formats a version with its commit, such as `1.2.3 (1a2b3c4d)`. */
 export function releaseText(version: string, commit: string | null): string {
   return commit ? `${version} (${commit})` : version;
 }

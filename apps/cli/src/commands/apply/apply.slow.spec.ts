@@ -323,7 +323,7 @@ describe('a running service keeps its access and its watch', () => {
   });
 });
 
-describe('--prune with an export of release 0.4.0', () => {
+describe('--prune with an export in the format without keepPassword', () => {
   const text = `# Passwords cannot be exported. Add passwordFile to each user who logs in with one.
 
 authentication: true

@@ -33,7 +33,7 @@ export const KEYS_MAX = 10_000;
 const ERRORS_MAX = 100;
 /** bcrypt's limit. */
 const PASSWORD_BYTES_MAX = 72;
-/** The first line of an export of release 0.4.0, which has no `keepPassword`. */
+/** An export that begins with this line omits passwords without `keepPassword`. */
 const LEGACY_EXPORT_LINE =
   '# Passwords cannot be exported. Add passwordFile to each user who logs in with one.';
 

@@ -49,7 +49,7 @@ export interface Quota {
 
 /** A section that the file omits is undefined, and is never pruned. */
 export interface Declaration {
-  /** Release 0.4.0 exported the file, so `keepPassword` is true by default. */
+  /** The file is an export in the format without `keepPassword`, which is therefore true by default. */
   readonly isLegacyExport?: boolean;
   /** Lines to print about probable mistakes in the file's text. */
   readonly warnings?: readonly string[];

@@ -1,7 +1,7 @@
 /**
  * The record for `apply --initial`, which hosts run at every start with a file of unknown age.
  *
- * The auth revision shows whether users or roles have ever changed, also under an earlier release.
+ * The auth revision shows whether users or roles have ever changed.
  * An empty role marks a first run that is unfinished. Unlike a key, only root can create or delete it.
  */
 import { escapeText, shellWord } from '@conclave/base';

@@ -55,7 +55,7 @@ export async function comparePasswords(
     );
   if (options.prunes && wanted.isLegacyExport)
     plan.warnings.push(
-      'release 0.4.0 exported this file, so --prune keeps the passwords that it omits; to remove one, set keepPassword: false',
+      'this export is in a format without keepPassword, so --prune keeps the passwords that it omits; to remove one, set keepPassword: false',
     );
   for (const name of plan.passwords.keys()) {
     if (managed.get(name)?.password !== undefined) continue;

@@ -121,7 +121,7 @@ export const userPasswd = etcdctlCommand({
 });
 
 /**
- * etcd and releases up to 0.5.0 accept a password for a user that was created without one, and ignore it.
+ * etcd accepts a password for a user that was created without one, and ignores it.
  * Other errors do not show that: for example, authentication may be disabled.
  */
 async function lacksPassword(

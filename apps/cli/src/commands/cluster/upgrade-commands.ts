@@ -5,6 +5,7 @@ import {
   MetricsText,
   UPGRADE_METRICS,
   commitOf,
+  gatewayRelease,
   releaseText,
   type UpgradeStatus,
   compareMemberNames,
@@ -29,7 +30,7 @@ const HEADERS = ['NAME', 'KIND', 'VERSION', 'SUPPORTED FEATURE NUMBER'];
 export const upgradeStatusCommand = withoutArguments(printStatus);
 
 export const upgradeFinalizeCommand = withoutArguments(async ({ endpoints, isJson, out }) => {
-  const { previousFeature, feature } = await requestUpgraded(endpoints, UpgradeService.finalize);
+  const { previousFeature, feature } = await requestUpgrade(endpoints, UpgradeService.finalize);
   const text =
     previousFeature === feature
       ? `The cluster is already finalized, at feature number ${feature}`
@@ -38,7 +39,7 @@ export const upgradeFinalizeCommand = withoutArguments(async ({ endpoints, isJso
 });
 
 export const upgradeHoldCommand = withoutArguments(async ({ endpoints, isJson, out }) => {
-  const { feature } = await requestUpgraded(endpoints, UpgradeService.hold);
+  const { feature } = await requestUpgrade(endpoints, UpgradeService.hold);
   const text = 'Upgrade held: it is not finalized until you run "conclavectl upgrade finalize"';
   out.print(isJson ? safeJson({ feature }) : text);
 });
@@ -53,28 +54,18 @@ function withoutArguments(
   });
 }
 
-/** During a rollout, only some of the endpoints implement the method. */
-async function requestUpgraded<R>(
-  endpoints: Endpoints,
-  method: MethodDescriptor<object, R>,
-): Promise<R> {
-  const { urls } = endpoints;
-  for (const i of urls.keys()) {
-    endpoints.use([...urls.slice(i), ...urls.slice(0, i)]);
-    try {
-      return await endpoints.request(method, {});
-    } catch (error) {
-      if (!hasCode(error, 'unimplemented')) throw error;
-    }
-  }
-  throw new Error(
-    `${urls.join(',')} does not support this command; set --endpoints to a member that runs the new release`,
-  );
+function requestUpgrade<R>(endpoints: Endpoints, method: MethodDescriptor<object, R>): Promise<R> {
+  return endpoints.request(method, {}).catch((error: unknown) => {
+    if (!hasCode(error, 'unimplemented')) throw error;
+    throw new Error(
+      `${endpoints.urls.join(',')} does not support this command, which does not work with etcd`,
+    );
+  });
 }
 
 type MemberReport = Awaited<ReturnType<typeof inspect>>;
 
-/** Any member or gateway, even of the old release, forwards these requests to the named member. */
+/** Any member or gateway forwards these requests to the named member. */
 async function inspect(endpoints: Endpoints, member: Member) {
   const memberID = member.ID;
   const orNull = (error: unknown): null => {
@@ -96,9 +87,7 @@ async function printStatus({ endpoints, isJson, out, err }: NativeContext): Prom
   const reports = await Promise.all(listed.map((member) => inspect(endpoints, member)));
   const members = reports.toSorted(compareMemberNames);
   if (members.every(({ metrics }) => metrics === null)) {
-    throw new Error(
-      'no member reported its release; this command does not work with etcd or with the first release of Conclave',
-    );
+    throw new Error('no member reported its release; this command does not work with etcd');
   }
   const status = upgradeStatus(members);
   const lists = members.flatMap(({ member, links }) => {
@@ -131,7 +120,7 @@ function statusFields(
       supported_feature: supportedFeature(one),
     })),
     gateways: gateways.map(({ name, addresses, version, commit }) => {
-      return { name, addresses, version: version || null, commit: commit || null };
+      return { name, addresses, version, commit };
     }),
   };
 }
@@ -157,15 +146,10 @@ function statusLines(
       : escapeText(releaseText(one.version, commitOf(one.metrics))),
     String(supportedFeature(one) ?? '-'),
   ]);
-  // Only an upgraded member records a gateway's version.
-  const upgraded = members.filter(({ metrics }) => metrics?.all('conclave_upgrade_pending').length);
-  const isOlder = (row: GatewayRow): boolean =>
-    upgraded.some(({ member }) => row.members.includes(member.name));
   const gatewayCells = gateways.map((row) => [
     `${escapeText(row.name)} (${row.addresses.join(', ')})`,
     'gateway',
-    escapeText(releaseText(row.version, row.commit)) ||
-      (isOlder(row) ? 'older release' : 'unknown'),
+    gatewayRelease(row),
     '-',
   ]);
   return [...columnLines(summary), '', ...columnLines([HEADERS, ...memberRows, ...gatewayCells])];
@@ -180,7 +164,5 @@ function stateText(
     return isMixed ? 'in progress, with nothing to finalize' : 'none in progress';
   if (state === 'pending') return 'not finalized';
   if (state === 'in-progress') return 'in progress, not finalized';
-  return silentMembers.length > 0
-    ? `unknown, because there is no response from ${silentMembers.join(', ')}`
-    : 'none in progress; every member runs version 0.1.0 with feature number 9 or lower';
+  return `unknown, because there is no response from ${silentMembers.join(', ')}`;
 }

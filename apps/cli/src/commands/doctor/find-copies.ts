@@ -135,7 +135,7 @@ function withBothSchemes(url: string): string[] {
 }
 
 /**
- * Describes a 403 from a peer URL. In every release, a member returns that status for `RECOVERY_PATH`
+ * Describes a 403 from a peer URL. A member returns that status for `RECOVERY_PATH`
  * only if its TLS listener rejects the client's certificate.
  */
 export function rejectionNote(

@@ -2,7 +2,7 @@
  * `get`: prints a key or a range.
  *
  * A glob pattern is sent as metadata, so that the member returns only matching keys. The response
- * is filtered again, because etcd and older members ignore the pattern and return the whole range.
+ * is filtered again, because etcd ignores the pattern and returns the whole range.
  */
 import {
   EMPTY_METADATA,

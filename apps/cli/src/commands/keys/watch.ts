@@ -156,7 +156,7 @@ async function printWatch(
     else if (response.events.length === 0) {
       out.print(`progress notify: ${response.header?.revision ?? 0}`);
     } else if (glob !== null) {
-      // etcd and older members ignore the pattern.
+      // etcd ignores the pattern.
       const events = response.events.filter(
         ({ kv }) => kv !== null && glob.matches.matches(toByteString(kv.key)),
       );

@@ -75,7 +75,7 @@ test.each([
     `${CLIENTS} 300\n${GATEWAYS} 9000`,
     4_100,
   ],
-  ['an older member without the gateway metric', `${CLIENTS} 100`, `${CLIENTS} 300`, 100],
+  ['etcd, which has no gateway metric', `${CLIENTS} 100`, `${CLIENTS} 300`, 100],
   [
     'a member that has restarted',
     `${CLIENTS} 100\n${GATEWAYS} 50`,

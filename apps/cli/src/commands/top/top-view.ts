@@ -38,7 +38,7 @@ export interface TopSample {
 
 const ROWS_MAX = 100;
 const FORWARD_TIMEOUT_MS = 2_000;
-/** Bytes sent to clients and to gateways. Older members export only the first. */
+/** Bytes sent to clients and to gateways. etcd exports only the first. */
 const SENT: SeriesName[] = [
   'etcd_network_client_grpc_sent_bytes_total',
   'conclave_gateway_sent_bytes_total',

@@ -59,7 +59,7 @@ export async function resolveMemberId(
   if (argument.name === null && argument.id !== null) return argument.id;
   const members = await listMembers(endpoints).catch((error: unknown) => {
     if (argument.id !== null) throw error;
-    // Earlier releases exit with this code for every argument that is not an ID.
+    // etcdctl exits with this code for every argument that is not an ID.
     throw new ArgumentError(
       `cannot look up the member named ${argumentText(argument)}: ${failureText(error)}`,
     );

@@ -1,5 +1,5 @@
 /**
- * Reports arguments that a subcommand has no use for. etcdctl and earlier releases ignore them, and
+ * Reports arguments that a subcommand has no use for. etcdctl ignores them, and
  * scripts rely on that, so they cause a warning. The exception is `put motd hello world`, which would
  * store a truncated value. It fails, except in compatibility mode.
  */

@@ -1,5 +1,5 @@
 /** Builds the facts of healthy members, with overrides. */
-import { Member, ResponseHeader, StatusResponse } from '@conclave/wire';
+import { Member, ResponseHeader, type StatusErrorKind, StatusResponse } from '@conclave/wire';
 import type { MemberFacts } from '../facts.js';
 import { MetricsText } from '../metrics-text.js';
 
@@ -46,4 +46,9 @@ export function clusterOf(members: string): readonly MemberFacts[] {
   return [...members].map((kind, i) => {
     return memberOf(i + 1, kind === 'x' ? DOWN : kind === 'l' ? LEARNER : {});
   });
+}
+
+/** The fields of a status with one error of this kind. */
+export function errorOf(kind: StatusErrorKind, peerID = 0n): Partial<StatusResponse> {
+  return { errors: ['conclave: an error'], errorDetails: [{ index: 0, kind, peerID }] };
 }

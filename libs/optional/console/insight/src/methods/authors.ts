@@ -120,7 +120,7 @@ function author({ main, tombstone, version }: Version, change: RevisionRecord | 
 
 /**
  * The leader proposes lease expiry as root in order to pass the permission check, but no user requested it.
- * This is corrected on output because saved revision metadata and older members also report root.
+ * This is corrected on output because saved revision metadata can also name root.
  */
 function withoutInternalUser(row: Author): Author {
   return row.method === LEASE_EXPIRE ? { ...row, user: '' } : row;

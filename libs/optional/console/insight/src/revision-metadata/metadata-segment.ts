@@ -152,7 +152,7 @@ export class MetadataSegment {
 
 /**
  * Formats a client's address without its ephemeral port: `10.0.0.7:4711` through `gateway g1
- * 10.0.0.5:4712` becomes `10.0.0.7 gateway g1`. Older gateways do not report the client's address.
+ * 10.0.0.5:4712` becomes `10.0.0.7 gateway g1`. If the client's address is unknown, only the gateway remains.
  */
 function formatClient(client: string, gateway: string): string {
   if (client.startsWith('gateway ')) return client.slice(0, client.lastIndexOf(' '));
