@@ -19,8 +19,8 @@ export interface PublishedMember {
 export interface ClusterMembership {
   readonly clusterId: string;
   /**
-   * The random ID of the cluster's timeline. It is '0' until an upgrade is finalized, and earlier releases
-   * omit it.
+   * The random ID of the cluster's timeline. It is '0' if the log has no epochs, or if a stored
+   * publication omits it.
    */
   readonly origin: string;
   readonly members: readonly PublishedMember[];

@@ -110,7 +110,7 @@ export class V3TokenClient implements TokenClient {
   }
 }
 
-/** A role that lists the token's keys one by one may predate `_config/fixed`. */
+/** A role that lists the token's keys one by one may omit `_config/fixed`. */
 function unlessDenied(error: unknown): null {
   if (error instanceof ClientError && error.code === 'permission-denied') return null;
   throw error;

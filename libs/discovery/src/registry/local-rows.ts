@@ -6,8 +6,7 @@
  *     m/<token>/<id>    {"value":"n1=http://10.0.0.1:2380","createdIndex":5,"modifiedIndex":5}
  *
  * A token row may also have a `publication`, with the fields of a member row. Publishing extends
- * `ttlMs`. A release that predates publications ignores the field and honors the later expiry.
- * Likewise, releases up to 0.6.0 ignore `"isFixed":true`, and drop it when they write the row.
+ * `ttlMs`. The row of a token with a fixed size has `"isFixed":true`.
  */
 import { ConclaveError, decodeUtf8, encodeUtf8 } from '@conclave/base';
 

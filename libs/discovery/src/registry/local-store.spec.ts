@@ -230,7 +230,7 @@ describe('a publication', () => {
     expect(await store.publish('token-one', '12345678', 0)).toMatchObject({ ok: true });
   });
 
-  test('can be added to a registry that an earlier release wrote', async () => {
+  test('can be added to a stored registry without publications', async () => {
     const host = new RegistryHost();
     const ops = Object.entries({
       meta: '{"format":1,"index":5}',

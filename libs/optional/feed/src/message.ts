@@ -85,7 +85,7 @@ export interface FeedPosition {
   readonly previous: number;
   /** The value of the state header. */
   readonly state: string;
-  /** The sequence of the last `gap` message that the publisher knew. Null for an earlier release. */
+  /** The sequence of the last `gap` message that the publisher knew. Null if the message does not record it. */
   readonly segment: number | null;
 }
 

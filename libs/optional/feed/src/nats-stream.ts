@@ -182,7 +182,7 @@ export class NatsStream {
     return { prefix: this.#options.prefix, domain: info?.domain ?? '' };
   }
 
-  /** Responds to `findOtherPublisher` for the same stream, whenever `confirmClaim` succeeds. */
+  /** Responds to `hasOtherPublisher` for the same stream, whenever `confirmClaim` succeeds. */
   announcePublisher(confirmClaim: () => Promise<unknown>): void {
     this.withdrawPublisher();
     let isConfirming = false;
@@ -204,17 +204,13 @@ export class NatsStream {
     this.#presence = null;
   }
 
-  /**
-   * `none` proves nothing. The result is `unidentified` if a publisher of 0.3.0 has responded, whose stream
-   * may be in another domain.
-   */
-  async findOtherPublisher(): Promise<'none' | 'found' | 'unidentified'> {
+  /** False proves nothing. */
+  async hasOtherPublisher(): Promise<boolean> {
     this.withdrawPublisher();
-    const scope = this.#scope;
     const options = { timeout: PRESENCE_TIMEOUT_MS };
-    return this.#nc.request(this.#presenceSubject, encodeScope(scope), options).then(
-      ({ data }) => (data.length === 0 && scope.domain !== '' ? 'unidentified' : 'found'),
-      () => 'none',
+    return this.#nc.request(this.#presenceSubject, encodeScope(this.#scope), options).then(
+      () => true,
+      () => false,
     );
   }
 

@@ -35,7 +35,6 @@ import {
   foreignStream,
   recordOf,
   siteOf,
-  siteOfMessage,
   sourceOf,
 } from './stream-ownership.js';
 
@@ -147,7 +146,7 @@ export class Publisher {
     const { nats, store, probe, timeline, served, idSuffix } = this.#ports;
     const facts = await this.#readOwnership();
     checkRecord(facts);
-    if (await this.#hasOtherPublisher()) {
+    if (await this.#ports.nats.hasOtherPublisher()) {
       // Without the record, this cluster would take the stream when the other one restarts.
       await store.writeOwner(OTHER_OWNER);
       throw foreignStream(facts, 'it was found publishing');
@@ -182,15 +181,6 @@ export class Publisher {
     });
     this.#session = new PublishSession(options, tail, storeRevision, this.#sessionPorts());
     this.#session.start();
-  }
-
-  async #hasOtherPublisher(): Promise<boolean> {
-    const { nats } = this.#ports;
-    const result = await nats.findOtherPublisher();
-    if (result !== 'unidentified') return result === 'found';
-    // A publisher of this stream would have written its last message.
-    const last = await nats.lastMessage(await nats.inspect(true));
-    return last !== null && ![this.#site, ''].includes(siteOfMessage(last));
   }
 
   async #readTail(facts: OwnershipFacts, stream: StreamFacts): Promise<[StreamTail, number]> {

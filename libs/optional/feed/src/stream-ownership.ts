@@ -31,11 +31,11 @@ export interface OwnershipFacts {
   readonly servers: readonly string[];
   readonly cluster: string;
   readonly members: readonly OwnerMember[];
-  /** Null if this data has never published to the stream, or only with an earlier release. */
+  /** Null if the store has no record, which does not prove that this data has never published. */
   readonly record: string | null;
   readonly timeline: FeedTimeline | undefined;
   readonly served?: TimelineSummary | null | undefined;
-  /** The URL that this member's flags stood for before 0.4.0, which a restore replaces with a derived one. */
+  /** The default URL, which a stored record can have after a restore has given the member a derived one. */
   readonly formerPeerUrl?: string | undefined;
 }
 
@@ -82,8 +82,8 @@ function hasForkedFrom(served: TimelineSummary, source: string): boolean {
   return areForked(published, copyOfSummary(served));
 }
 
-/** Empty if a release before 0.3.0 wrote the message. */
-export function siteOfMessage({ header }: LastMessage): string {
+/** Empty if the stored message has no source header. */
+function siteOfMessage({ header }: LastMessage): string {
   return header(Header.SOURCE).split('/')[0] ?? '';
 }
 

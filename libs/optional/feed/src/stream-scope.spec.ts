@@ -11,7 +11,3 @@ test.each([
   expect(mayBeSameStream(OWN, encodeScope(other))).toBe(isSame);
   expect(mayBeSameStream(other, encodeScope(OWN))).toBe(isSame);
 });
-
-test('a request of an earlier release matches every stream', () => {
-  expect(mayBeSameStream(OWN, '')).toBe(true);
-});

@@ -13,9 +13,7 @@ export function encodeScope({ prefix, domain }: StreamScope): string {
   return `${prefix} ${domain}`;
 }
 
-/** Release 0.3.0 sends an empty text. */
 export function mayBeSameStream(own: StreamScope, encoded: string): boolean {
-  if (encoded === '') return true;
   const [prefix, domain = ''] = encoded.split(' ');
   return prefix === own.prefix && (domain === own.domain || domain === '' || own.domain === '');
 }

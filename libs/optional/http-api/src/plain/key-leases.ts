@@ -22,15 +22,10 @@ function withChecksum(id: bigint, key: Uint8Array): bigint {
   return ((id >> 32n) << 32n) | BigInt.asUintN(32, hashOf(`${id >> 32n} `, key));
 }
 
-/** The ID that release 0.4.0 uses for a write. */
-export function legacyLeaseId(key: Uint8Array, ttl: number, writeId: string): bigint {
-  return hashOf(`${writeId.toLowerCase()} ${ttl} `, key);
-}
-
 /** All attempts of a write must send the same request, so their lease is derived from its ID. */
 export function leaseIdOf(key: Uint8Array, ttl: number, writeId: string | null): bigint {
   const source = writeId ?? crypto.getRandomValues(new Uint32Array(2)).join();
-  return withChecksum(legacyLeaseId(key, ttl, source), key);
+  return withChecksum(hashOf(`${source.toLowerCase()} ${ttl} `, key), key);
 }
 
 /** Reports whether this API has granted the key's lease for it. */

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { encodeUtf8, formatSessionUuid } from '@conclave/base';
 import { RequestScheduler } from '@conclave/overload';
 import { AuthService, KvService, LeaseService, PermissionType, QuotaService } from '@conclave/wire';
-import { leaseIdOf, legacyLeaseId } from './key-leases.js';
+import { leaseIdOf } from './key-leases.js';
 import { LISTED_ORIGIN, PlainBench, SERVERS, basic } from '../testing/plain-bench.js';
 
 const CREATE = { 'if-none-match': '*' };
@@ -272,22 +272,13 @@ describe.each(SERVERS)('on a %s', (server) => {
     }
   });
 
-  test('a put whose lease has expired asks for a new ID, and one of 0.4.0 can be repeated', async () => {
-    const [late, old] = [newWriteId(), newWriteId()];
+  test('a put whose lease has expired asks for a new ID', async () => {
+    const late = newWriteId();
     const key = encodeUtf8('k');
     const attempt = (headers: Record<string, string>, lease: bigint): Promise<string> =>
       bench.outcome('POST /v3/kv/put', headers, `{"key":"${btoa('k')}","lease":"${lease}"}`);
     expect(await attempt(late, leaseIdOf(key, 600, late['write-id'] ?? ''))).toBe('404 5');
     expect(await bench.outcome('PUT /api/keys/k?ttl=600', late)).toBe('409 not-applied');
-    const ID = legacyLeaseId(key, 600, old['write-id'] ?? '');
-    bench.cluster.ok(LeaseService.leaseGrant, { ID, TTL: 600 });
-    expect(await attempt(old, ID)).toBe('200');
-    const { headers } = await bench.send('PUT /api/keys/k?ttl=600', old);
-    expect([headers.etag, headers['conclave-ttl'], bench.machine.leases.ids()]).toEqual([
-      '"2"',
-      '600',
-      [ID],
-    ]);
   });
 
   test('a condition applies after any number of other headers', async () => {

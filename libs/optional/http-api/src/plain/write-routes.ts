@@ -1,6 +1,6 @@
 /** `PUT`, `DELETE` and renewals. A key with a TTL has a lease of its own, which clients never see. */
 import type { OutgoingHttpHeaders } from 'node:http';
-import { WRITE_ID, WRITE_ID_REUSED, fromByteString, parseWriteId } from '@conclave/base';
+import { WRITE_ID, fromByteString, parseWriteId } from '@conclave/base';
 import {
   EtcdError,
   type KeyValue,
@@ -16,7 +16,7 @@ import { ApiError, type ErrorCode, hasMessage, invalidValue, isTemporary } from 
 import { type ApiRequest, FENCING_TOKEN_HEADER, TTL_HEADER } from './api-request.js';
 import { Cancellation } from './cancellation.js';
 import { type Guard, guardedResult, guardedTxn } from './guarded-write.js';
-import { leaseIdOf, legacyLeaseId, readKeyLease } from './key-leases.js';
+import { leaseIdOf, readKeyLease } from './key-leases.js';
 import { KeySelection, positionOf } from './key-selection.js';
 import { TTL_SECONDS_MAX } from './plain-limits.js';
 import { Preconditions, entityTag, preconditionFailed } from './preconditions.js';
@@ -55,7 +55,7 @@ function writeOf({ message, target, key: name }: ApiRequest): Write {
 
 export const LOCK_PATTERN = /^([\s\S]+)@([1-9][0-9]{0,14})$/;
 
-/** The lock is a parameter, because an older server would ignore a header and apply the write. */
+/** The lock is a parameter, because a write whose header a proxy has dropped would be applied unguarded. */
 function lockGuards(parameter: string | null): Guard[] {
   if (parameter === null) return [];
   const [, lock, digits] = LOCK_PATTERN.exec(parameter) ?? [];
@@ -163,10 +163,7 @@ async function putWithTtl(
   if (passes) leases.retain(ID);
   try {
     const granted = passes ? await grantLease(request, ID, wanted) : null;
-    const revision = await put(request, write, value, ID).catch((error: unknown) => {
-      if (writeId === null || !hasMessage(error, WRITE_ID_REUSED)) throw error;
-      return put(request, write, value, legacyLeaseId(key, wanted, writeId));
-    });
+    const revision = await put(request, write, value, ID);
     if (granted !== null && revision > positionOf(before).revision)
       return { revision, ttl: granted };
     // The result or the lease is from an earlier attempt, so some or all of the TTL has passed.

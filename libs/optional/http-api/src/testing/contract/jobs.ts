@@ -160,7 +160,7 @@ async function useLock(
   await writeUnderLock(client, history, key, token);
 }
 
-/** The lock of the clients before release 0.7. */
+/** A lock that is a single key. */
 export function holdKey(key: string): Job {
   return async (client, history) => {
     const write = history.newWrite(key);
