@@ -217,13 +217,13 @@ test.each([
   expect(await readableValue(value, HIDE)).toMatch(/^# .* too large to show\n$/);
 });
 
-test('quotes the strings that YAML 1.1 reads as other types', async () => {
-  const spec = ['no', 'on', 'y', '1_000', '12:30', '0b1', '0o7', '2024-01-02'];
+test('quotes the strings that YAML 1.1 parsers would misread', async () => {
+  const spec = ['no', 'on', 'y', '1_000', '12:30', '0b1', '0o7', '2024-01-02', '=', 'a\tb'];
   const text = await readableValue(
     json({ apiVersion: 'a.io/v1', kind: 'A', metadata: {}, spec }),
     HIDE,
   );
-  expect(text).toContain(spec.map((item) => `- "${item}"\n`).join(''));
+  expect(text).toContain(spec.map((item) => `- ${JSON.stringify(item)}\n`).join(''));
 });
 
 test(`never rejects a damaged object (SEED=${SEED})`, async () => {

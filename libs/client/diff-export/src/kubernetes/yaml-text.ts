@@ -10,6 +10,8 @@ import { JsonNumber, type TreeObject, UndecodableError } from './object-tree.js'
 const CHARS_MAX = 16 * 1024 * 1024;
 /** Parsers disagree about lines of only spaces at the start and the end of a block. */
 const BLANK_EDGE = /^\n+$|^\n*[^\S\n]+\n|\n[^\S\n]+\n*$/;
+/** PyYAML rejects these unless they are quoted: `=`, and one line with a tab. */
+const NOT_PLAIN = /^=$|^[^\n\t]*\t[^\n]*$/;
 
 const JSON_NUMBER: ScalarTag = {
   tag: 'tag:yaml.org,2002:float',
@@ -35,7 +37,10 @@ export function yamlText(object: TreeObject): string {
     // The indentation of a line is about as long as the list of its ancestors.
     chars += text.length + lines.length * ancestors.length;
     if (chars > CHARS_MAX) throw new UndecodableError('too large to show');
-    const needsQuotes = BLANK_EDGE.test(text) || lines.some((line) => escapeText(line) !== line);
+    const needsQuotes =
+      BLANK_EDGE.test(text) ||
+      NOT_PLAIN.test(text) ||
+      lines.some((line) => escapeText(line) !== line);
     if (isScalar(node) && needsQuotes) node.type = 'QUOTE_DOUBLE';
   });
   const text = document.toString({
