@@ -11,6 +11,7 @@ export const LONGEST_FILES = [
   'docs/autoscaling.spec.ts',
   'cli/doctor.spec.ts',
   'release/stored-data.spec.ts',
+  'release/saved-clusters.spec.ts',
   'kubernetes/helm-chart.spec.ts',
   'cluster/administration.spec.ts',
   'release/install.spec.ts',

@@ -11,52 +11,33 @@ import { join } from 'node:path';
 import { Status } from '@conclave/base';
 import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import {
-  type Credentials,
   type JsonRangeResponse,
-  type MemberState,
-  type OptionalParts,
   UserSession,
   base64,
   currentRevision,
   hashKeys,
   listKeys,
-  readState,
   sha256,
 } from '../testing/release/observed-state.js';
 import { sendHttp } from '../testing/clients/json-client.js';
 import { SEGMENT_FLAGS } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
-import {
-  RELEASES,
-  type TestProcess,
-  httpGet,
-  runApp,
-  startApp,
-  until,
-} from '../testing/process.js';
+import { RELEASES, type TestProcess, httpGet, startApp, until } from '../testing/process.js';
 import {
   TIMEOUT_MS,
+  conclavectl,
   extractRelease,
   identityFlags,
   memberFlags,
   readExpected,
   waitUntilServing,
 } from '../testing/release/releases.js';
-
-/** The fields are named as in `expected.json`. */
-interface StoredState {
-  /** e6a71f5 recorded a subset of the fields, and a backup has no cluster ID or members. */
-  readonly expected: Partial<MemberState> &
-    Pick<MemberState, 'revision' | 'keys' | 'sha256OfKeys' | 'leases'>;
-  readonly also?: OptionalParts;
-  readonly admin?: Credentials;
-  readonly logins?: readonly (Credentials & { readonly code: number })[];
-  /** The user `nobody` is anonymous. */
-  readonly rights?: readonly [user: string, method: string, key: string, code: number][];
-  readonly v2Index?: number;
-  /** The expiration time of the v2 key `/expiring`, which existed when the member stopped. */
-  readonly expiring?: string;
-}
+import {
+  type StoredState,
+  expectPermissions,
+  expectState,
+  expectUnchanged,
+} from '../testing/release/stored-state.js';
 
 interface StoredMember {
   readonly dir: string;
@@ -95,12 +76,6 @@ function start(...parameters: Parameters<typeof startApp>): TestProcess {
 
 async function stopAll(signal: NodeJS.Signals): Promise<void> {
   await Promise.all(running.splice(0).map((server) => server.stop(signal)));
-}
-
-async function conclavectl(...args: string[]): Promise<string> {
-  const result = await runApp('cli', args, { timeoutMs: TIMEOUT_MS });
-  if (result.code !== 0) throw new Error(`exit code ${result.code}: ${result.stderr}`);
-  return result.stdout;
 }
 
 /** Starts a single member on free ports, optionally from a backup, and returns its endpoint. */
@@ -145,51 +120,11 @@ async function startCluster(name: string, stored: StoredCluster, flags?: string[
   await Promise.all(started);
 }
 
-async function expectState(session: UserSession, { expected, also }: StoredState): Promise<void> {
-  const state = await readState(session, expected.revision, also);
-  expect(state).toMatchObject(expected);
-  // `toMatchObject` would accept additional users and roles.
-  if (expected.access !== undefined) expect(state.access).toEqual(expected.access);
-}
-
-/** The member has the stored state and nothing newer. */
-async function expectUnchanged(endpoint: string, stored: StoredState): Promise<void> {
-  const session = await UserSession.open(endpoint, stored.admin);
-  const hasExpired = stored.expiring !== undefined && Date.now() > Date.parse(stored.expiring);
-  if (hasExpired) {
-    const isDeleted = async () => (await session.v2('/expiring?quorum=true')).status === 404;
-    await until('the v2 key /expiring expires', isDeleted);
-  }
-  await expectState(session, stored);
-  expect(await currentRevision(session)).toBe(stored.expected.revision);
-  if (stored.v2Index !== undefined) {
-    expect((await session.v2('/?quorum=true')).index).toBe(stored.v2Index + (hasExpired ? 1 : 0));
-  }
-}
-
 async function expectLearnerCatchesUp(endpoint: string, { expected }: StoredState): Promise<void> {
   const { revision, keys, sha256OfKeys } = expected;
   const read = () => hashKeys(new UserSession(endpoint), revision, true).catch(() => null);
   await until(`the learner has revision ${revision}`, async () => !!(await read()), TIMEOUT_MS);
   expect(await read()).toEqual({ keys, sha256OfKeys });
-}
-
-/** Passwords and permissions have the same effect as in the release. This writes keys. */
-async function expectPermissions(endpoint: string, stored: StoredState): Promise<void> {
-  const anonymous = new UserSession(endpoint);
-  const sessions = new Map([['nobody', anonymous]]);
-  for (const { code, ...user } of stored.logins ?? []) {
-    if (code === Status.OK) {
-      sessions.set(user.name, await UserSession.open(endpoint, user));
-    } else {
-      // The stored code only marks a rejection: a user without a password gets a different one.
-      await expect(UserSession.open(endpoint, user)).rejects.toThrow('authentication failed');
-    }
-  }
-  for (const [user, method, key, code] of stored.rights ?? []) {
-    const actual = await sessions.get(user)?.statusOf(`kv/${method}`, { key: base64(key) });
-    expect([user, method, key, actual]).toEqual([user, method, key, code]);
-  }
 }
 
 /** A member must not start with an empty log when its WAL directory is missing. */

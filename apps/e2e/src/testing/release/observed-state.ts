@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { Status } from '@conclave/base';
-import { type AuthorsResponse, InsightService } from '@conclave/wire';
+import { type AuthorsResponse, InsightService, QuotaService } from '@conclave/wire';
 import { JsonStream, sendHttp } from '../clients/json-client.js';
 import { until } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
@@ -44,6 +44,9 @@ export interface JsonRangeResponse extends JsonResponse {
 export interface OptionalParts {
   readonly v2?: readonly number[];
   readonly trail?: readonly string[];
+  readonly quotas?: boolean;
+  /** The revisions on both sides of a revision gap, which a watch cannot cross. */
+  readonly gap?: { readonly before: number; readonly after: number };
 }
 
 export type MemberState = Awaited<ReturnType<typeof readState>>;
@@ -255,6 +258,16 @@ async function readRevisionMetadata({ endpoint, token }: UserSession, keys: read
   return log;
 }
 
+async function readQuotas({ endpoint, token }: UserSession) {
+  const client = new RawClient(endpoint, { deadlineMs: TIMEOUT_MS });
+  const { quotas } = await client
+    .call(QuotaService.list, {}, token === undefined ? {} : { token })
+    .finally(() => client.close());
+  return quotas.map(({ limits, usedBytes, usedKeys }) => {
+    return { ...limits, prefix: Buffer.from(limits?.prefix ?? []).toString(), usedBytes, usedKeys };
+  });
+}
+
 function authorLine(author: AuthorsResponse['authors'][number]): string {
   const { revision, timeMs, method, address, gateway, deleted } = author;
   // 8a0dfd4 wrongly stored root as the user of an expired lease. Either result is acceptable.
@@ -269,8 +282,10 @@ export async function readState(session: UserSession, revision: number, parts: O
   const hashKv = await session.call<HashKv>('maintenance/hashkv', { revision });
   const compactRevision = Number(hashKv.compact_revision ?? 0);
   const oldest = Math.max(compactRevision, 1);
+  const { gap } = parts;
+  const unbroken = gap?.after ?? oldest;
   const past = [];
-  for (const earlier of [oldest, Math.floor((oldest + revision) / 2)]) {
+  for (const earlier of [oldest, Math.floor((unbroken + revision) / 2)]) {
     past.push({ revision: earlier, ...(await hashKeys(session, earlier)) });
   }
   const compacted = { key: ALL_KEYS.key, revision: compactRevision - 1 };
@@ -281,9 +296,14 @@ export async function readState(session: UserSession, revision: number, parts: O
     ...(await hashKeys(session, revision)),
     past,
     codeBelowCompaction: compactRevision > 1 ? await session.statusOf('kv/range', compacted) : null,
-    history: await readHistory(session, oldest + 1, revision),
+    history: await readHistory(session, unbroken + 1, revision),
+    gap: gap && {
+      ...(await hashKeys(session, gap.before)),
+      code: await session.statusOf('kv/range', { key: ALL_KEYS.key, revision: gap.before + 1 }),
+    },
     leases: await readLeases(session),
     access: await readAuth(session),
+    quotas: parts.quotas ? await readQuotas(session) : undefined,
     clusterId: hashKv.header.cluster_id,
     members: await readMembers(session),
     v2: parts.v2 && (await readV2(session, parts.v2)),

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Status } from '@conclave/base';
 import { METHODS_BY_PATH } from '@conclave/wire';
 import { TESTDATA_DIR } from '../paths.js';
-import { type Release, type TestProcess, httpGet, until } from '../process.js';
+import { type TestProcess, httpGet, runApp, until } from '../process.js';
 import type { RawCallError, RawClient } from '../clients/raw-client.js';
 
 /** Detects a hang; a busy machine must not reach it. */
@@ -14,7 +14,7 @@ export const TIMEOUT_MS = 200_000;
 const TESTDATA = join(TESTDATA_DIR, 'release');
 
 /** Extracts the stored cases of a release, or only the named ones, to `directory/RELEASE/CASE`. */
-export function extractRelease(release: Release, directory: string, ...cases: string[]): void {
+export function extractRelease(release: string, directory: string, ...cases: string[]): void {
   const paths = cases.map((name) => `${release}/${name}`);
   execFileSync('tar', ['-xJf', join(TESTDATA, `${release}.tar.xz`), '-C', directory, ...paths]);
 }
@@ -33,6 +33,13 @@ export function surfaceLines(name: string): string[] {
 export function missingLines(name: string, actual: Iterable<string>): string[] {
   const present = new Set(actual);
   return surfaceLines(name).filter((line) => !present.has(line));
+}
+
+/** Returns the output of a command that must succeed. */
+export async function conclavectl(...args: string[]): Promise<string> {
+  const result = await runApp('cli', args, { timeoutMs: TIMEOUT_MS });
+  if (result.code !== 0) throw new Error(`exit code ${result.code}: ${result.stderr}`);
+  return result.stdout;
 }
 
 /** The flags that `snapshot restore` and a single-member cluster share. `peer` is `host:port`. */
