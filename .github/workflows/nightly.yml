@@ -27,7 +27,6 @@ jobs:
           - --search mutants
           - --search source-archive
           - --gate repetitions node-versions
-          - --gate compatibility
           - --gate leaks
     # The same environment as in ci.yml, except that the fault small-fs may mount a file system.
     container:

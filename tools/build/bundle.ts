@@ -4,7 +4,6 @@
  * Each of these options instead builds one variant of the member, for tests, unless it is up to date:
  *
  *   --failpoints      conclave-node-failpoints.js, with failpoints
- *   --feature-max N   conclave-node-feature-N.js, limited to feature numbers up to N
  *   --no-telemetry    conclave-node-no-telemetry.js, without metrics and traces
  */
 import * as fs from 'node:fs';
@@ -29,30 +28,12 @@ const { values } = parseArgs({
   options: {
     app: { type: 'string' },
     failpoints: { type: 'boolean', default: false },
-    'feature-max': { type: 'string' },
     'no-telemetry': { type: 'boolean', default: false },
   },
 });
 
-function readVariant(): BuildVariant {
-  const featureMax = values['feature-max'];
-  if (featureMax !== undefined && !/^\d+$/.test(featureMax)) {
-    console.error(`--feature-max must be a number, got "${featureMax}"`);
-    process.exit(2);
-  }
-  return {
-    failpoints: values.failpoints,
-    featureMax: featureMax === undefined ? null : Number(featureMax),
-    telemetry: !values['no-telemetry'],
-  };
-}
-
-function nameSuffix({ failpoints, featureMax, telemetry }: BuildVariant): string {
-  return [
-    failpoints ? '-failpoints' : '',
-    featureMax === null ? '' : `-feature-${featureMax}`,
-    telemetry ? '' : '-no-telemetry',
-  ].join('');
+function nameSuffix({ failpoints, telemetry }: BuildVariant): string {
+  return (failpoints ? '-failpoints' : '') + (telemetry ? '' : '-no-telemetry');
 }
 
 async function bundleApp(app: string, variant: BuildVariant): Promise<string[]> {
@@ -95,7 +76,7 @@ async function bundleAlone(app: string, variant: BuildVariant): Promise<void> {
 }
 
 async function main(): Promise<void> {
-  const variant = readVariant();
+  const variant = { failpoints: values.failpoints, telemetry: !values['no-telemetry'] };
   if (nameSuffix(variant) !== '') return bundleVariant(variant);
   if (values.app !== undefined) return bundleAlone(values.app, variant);
   const started = new Date();

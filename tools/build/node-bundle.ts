@@ -9,7 +9,6 @@ import { buildCommit } from './commit.js';
 /** The values of the compile-time constants that select a test build. */
 export interface BuildVariant {
   readonly failpoints: boolean;
-  readonly featureMax: number | null;
   readonly telemetry: boolean;
 }
 
@@ -151,7 +150,7 @@ export async function bundleForNode(
     define: {
       CONCLAVE_BUILD_COMMIT: JSON.stringify(COMMIT),
       CONCLAVE_FAILPOINTS: String(variant.failpoints),
-      CONCLAVE_FEATURE_MAX: String(variant.featureMax),
+      CONCLAVE_FEATURE_MAX: 'null',
       CONCLAVE_TELEMETRY: String(variant.telemetry),
     },
     external: [...Object.keys(dependencies), 'bufferutil', 'utf-8-validate'],

@@ -3,7 +3,7 @@
  * dist/conclave-node-COMMIT.js, dist/conclavectl-COMMIT.js and so on. It uses the installed
  * dependencies.
  *
- *   npm run build:release -- e6a71f5 [node] [gateway] [discovery] [cli]      by default, all four
+ *   npm run build:release -- 5b6f9508 [node] [gateway] [discovery] [cli]      by default, all four
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -54,13 +54,8 @@ function programName(app: string): string {
 async function bundlePrograms(tree: string): Promise<void> {
   const entry = (app: string): string => path.join(tree, 'apps', app, 'src/main.ts');
   const bundler = path.join(tree, 'tools/build/node-bundle.ts');
-  if (!fs.existsSync(bundler)) {
-    // Older commits have only a script, which builds each app that has an entry point.
-    for (const app of APPS) if (!apps.includes(app)) fs.rmSync(entry(app));
-    execFileSync(process.execPath, ['tools/bundle.mjs'], { cwd: tree, stdio: 'inherit' });
-    return;
-  }
   const own: { bundleForNode: typeof bundleForNode } = require(bundler);
+  // The bundlers up to 0.7.0 require `featureMax`.
   const variant = { failpoints: false, featureMax: null, telemetry: true };
   for (const app of apps) {
     const output = path.join(tree, 'dist', programName(app));
@@ -71,10 +66,8 @@ async function bundlePrograms(tree: string): Promise<void> {
 
 /** From dist/, a bundle can resolve the installed packages that have native addons. */
 function copyToDist(tree: string, name: string): string[] {
-  return ['.program.js', '.js'].flatMap((extension) => {
+  return ['.program.js', '.js'].map((extension) => {
     const source = path.join(tree, 'dist', name + extension);
-    // The first release has no separate launcher.
-    if (!fs.existsSync(source)) return [];
     const target = path.join(ROOT, 'dist', `${name}-${commit}${extension}`);
     writeAtomically(target, fs.readFileSync(source), 0o755);
     return target;

@@ -18,24 +18,19 @@ const PROCEDURES = [
   'membership/reverted-hosts',
 ];
 
-/** Repeat a feature with other releases of Conclave or etcd, or from a package. */
+/** Repeat a feature with other releases of etcd, or from a package. */
 const RELEASES = [
-  'auth/readiness',
   'backup/etcd-snapshots',
   'backup/point-in-time',
-  'gateway/gateway-reads',
   'migration/etcd-files',
   'migration/wal-replay',
-  'release/exported-files',
-  'release/feature-upgrade',
   'release/install',
-  'release/rolling-upgrade',
   'release/test-server',
-  'tls/running-cluster',
 ];
 
 /** Repeat on real processes the faults that the simulator or the unit tests inject. */
 const FAULTS = [
+  'auth/readiness',
   'backup/careless-recovery',
   'backup/lost-volumes',
   'chaos/damage-matrix',
@@ -46,6 +41,7 @@ const FAULTS = [
   'cluster/corruption',
   'discovery/stalled-bootstrap',
   'gateway/contract',
+  'gateway/gateway-reads',
   'gateway/one-lock',
   'membership/auto-join',
   'membership/disaster-recovery',
@@ -78,6 +74,7 @@ const SETTINGS = [
   'membership/auto-join-discovery',
   'tls/auto-join',
   'tls/replicated-revocation',
+  'tls/running-cluster',
 ];
 
 /** Unit tests that repeat a scenario for many seeds, loads or points of failure. */

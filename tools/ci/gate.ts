@@ -1,6 +1,5 @@
 /** The parts of `.ci/run --gate`, which one commit must pass before it is released. All seeds are fixed. */
 import * as path from 'node:path';
-import { RECENT_RELEASES, RELEASE_0_2 } from '../../apps/e2e/src/testing/process.js';
 import { temporaryFolder } from '../release/host.js';
 import { LEAK_FILE, REPETITION_FILES } from './gate-files.js';
 import { OLDEST_NODE, SHIPPED_NODE, SMOKE_TESTED_NODES } from './node-versions.js';
@@ -103,18 +102,6 @@ export const GATE_PARTS: readonly Part[] = [
       for (const major of SMOKE_TESTED_NODES) {
         runUnitTests(pipeline, major, SOCKET_FIELD_TESTS);
         runEndToEnd(pipeline, major, SMOKE_TESTS);
-      }
-    },
-  },
-  {
-    name: 'compatibility',
-    summary: 'The tests and the exported files of recent releases, and an upgrade from 0.2.0',
-    run(pipeline) {
-      runFiles(pipeline, ['apps/e2e/src/release/exported-files.spec.ts'], { ALL: '1' });
-      const upgrade = [`${E2E}/release/reversible-upgrade`, '-t', RELEASE_0_2];
-      runEndToEnd(pipeline, SHIPPED_NODE, upgrade, { ALL: '1' });
-      for (const release of RECENT_RELEASES) {
-        runCommands(pipeline, `npm run -s compatibility -- --release ${release}`);
       }
     },
   },

@@ -1,7 +1,7 @@
 /** `npm run release:test`: tests the Linux files in dist/release. See docs/internals/releasing.md. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { RECENT_RELEASES } from '../../../apps/e2e/src/testing/process.js';
+import { PREVIOUS_RELEASE, RELEASE_0_6 } from '../../../apps/e2e/src/testing/process.js';
 import { reportSkipped } from '../../ci/skipped.js';
 import { defineCommand, exitAfter, log, selection } from '../../command.js';
 import { ROOT } from '../../workspace/files.js';
@@ -71,7 +71,7 @@ function buildPreviousRelease(arch: Architecture): string {
   const checkout = temporaryFolder();
   run('git', ['clone', '--quiet', '--no-checkout', ROOT, checkout]);
   // rpm does not upgrade to an equal version, and the version rises only with the next release.
-  for (const release of RECENT_RELEASES) {
+  for (const release of [PREVIOUS_RELEASE, RELEASE_0_6]) {
     run('git', ['-C', checkout, 'checkout', '--quiet', release]);
     if (versionIn(checkout) !== versionIn(ROOT)) break;
   }

@@ -1,6 +1,4 @@
-/** A member that was down while authentication was enabled, behind gateways of several releases. */
-import { sampledEach } from '@conclave/testkit/exhaustive';
-import { testWithCommits } from '@conclave/testkit/prerequisites';
+/** A member that was down while authentication was enabled, behind gateways. */
 import {
   type GatewaySlot,
   type MemberSlot,
@@ -8,16 +6,7 @@ import {
   etcdctl,
 } from '../testing/cluster/cluster.js';
 import { haveEpochs } from '../testing/cluster/membership.js';
-import {
-  RELEASE_0_1,
-  OLDEST_REVERSIBLE_RELEASE,
-  RELEASE_0_2,
-  RELEASES,
-  type Release,
-  bundleRelease,
-  runApp,
-  until,
-} from '../testing/process.js';
+import { runApp, until } from '../testing/process.js';
 
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
@@ -43,29 +32,22 @@ async function missAuthentication(): Promise<[MemberSlot, ...MemberSlot[]]> {
   return [member, other, third];
 }
 
-const OLDER = [RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE, ...RELEASES] as const;
-
-sampledEach<Release>(testWithCommits(RELEASE_0_2, ...OLDER), [RELEASE_0_2], OLDER)(
-  'it serves no gateway of release %s until it has caught up',
-  async (release) => {
-    await bundleRelease(release);
-    cluster = await TestCluster.start({ members: 3, flags: ['--bcrypt-cost=4'] });
-    const [member, ...others] = await missAuthentication();
-    await Promise.all(others.map(({ process }) => process.stop('SIGKILL')));
-    // The member then keeps waiting for a leader.
-    cluster.startMember(member, ['--election-timeout=50000']);
-    const gateway = await cluster.newGateway(`gateway-${release}`);
-    // A gateway does not retry this call, so it shows the member's rejection.
-    await until('the member rejects a call', async () => {
-      const { stderr } = await runApp('cli', ['defrag', '--endpoints', gateway.clientUrl]);
-      return stderr.includes('has not caught up');
-    });
-    const pending = read(gateway, '60s');
-    for (const other of others) cluster.startMember(other);
-    expect(await pending).toContain('user name is empty');
-  },
-  240_000,
-);
+test('it serves no gateway until it has caught up', async () => {
+  cluster = await TestCluster.start({ members: 3, flags: ['--bcrypt-cost=4'] });
+  const [member, ...others] = await missAuthentication();
+  await Promise.all(others.map(({ process }) => process.stop('SIGKILL')));
+  // The member then keeps waiting for a leader.
+  cluster.startMember(member, ['--election-timeout=50000']);
+  const gateway = await cluster.newGateway('gateway');
+  // A gateway does not retry this call, so it shows the member's rejection.
+  await until('the member rejects a call', async () => {
+    const { stderr } = await runApp('cli', ['defrag', '--endpoints', gateway.clientUrl]);
+    return stderr.includes('has not caught up');
+  });
+  const pending = read(gateway, '60s');
+  for (const other of others) cluster.startMember(other);
+  expect(await pending).toContain('user name is empty');
+});
 
 test('without a quorum, it serves only a gateway that has never seen authentication', async () => {
   cluster = await TestCluster.start({ members: 3, gateways: 1, flags: ['--bcrypt-cost=4'] });

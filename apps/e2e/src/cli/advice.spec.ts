@@ -18,7 +18,7 @@ import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { startCorruptedCluster } from '../testing/cluster/corrupted-cluster.js';
 import { Operator } from '../testing/cluster/operator.js';
-import { RELEASE_0_1, bundleRelease, healthy, until } from '../testing/process.js';
+import { healthy, until } from '../testing/process.js';
 import {
   type AdvisedSite,
   followAdvice,
@@ -40,6 +40,7 @@ const NOT_EXECUTED: Readonly<Record<string, string>> = {
     'backup-gap backup-objects-lost backup-verification-failed backup-unverified prefix-rate-limited started-empty',
   'the condition takes a day, a wrong system clock or several hosts':
     'backup-old clocks-apart localhost-urls mixed-tls',
+  'the condition needs a previous release with a lower feature number': 'upgrade-pending',
   'the condition needs the memory limit of a container': 'memory-near',
   'it needs Compose, or the command-line client of NATS':
     'hosts-differ host-service-failing gateways-missing default-feed-token feed-storage feed-state-too-large',
@@ -245,21 +246,6 @@ scenario(['migrating'], async () => {
   const begin = () => client.call(ImportService.step, { step: ImportStep.BEGIN, id: 'test' });
   await until('the copy has begun', () => begin().then(Boolean, () => false));
   await followAdvice(site, 'migrating', { TARGET: m1.clientUrl }, -1);
-});
-
-scenario(['upgrade-pending'], async () => {
-  await bundleRelease(RELEASE_0_1);
-  use(await TestCluster.start({ members: 1, build: `node-${RELEASE_0_1}` }));
-  token = await nextToken(site);
-  m1.build = 'node';
-  await restart();
-  await resolveFinding(
-    site,
-    'upgrade-pending',
-    async ({ cureCommands: [status, finalize, hold] }) => {
-      await site.shell(`${status} && ${hold} && ${finalize}`);
-    },
-  );
 });
 
 scenario(['hash-differs', 'corrupt'], async () => {

@@ -11,7 +11,6 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random, encodeUtf8 } from '@conclave/base';
-import { testWithCommits } from '@conclave/testkit/prerequisites';
 import {
   AlarmAction,
   AlarmType,
@@ -32,9 +31,7 @@ import {
 import { freePorts } from '../testing/ports.js';
 import {
   type CommandResult,
-  RELEASE_0_1,
   bundle,
-  bundleRelease,
   healthy,
   httpGet,
   run,
@@ -326,19 +323,6 @@ test('reports a member whose data differs, with and without an alarm', async () 
   await client.call(MaintenanceService.alarm, { action: AlarmAction.ACTIVATE, ...alarm });
   const corrupt = await finding(cluster.endpoints, 'corrupt');
   expect(corrupt.what).toContain('CORRUPT alarm is active: the data on m1 differs');
-});
-
-testWithCommits(RELEASE_0_1)('reports mixed builds', async () => {
-  await bundleRelease(RELEASE_0_1);
-  const { endpoints } = await start({
-    members: 2,
-    before: async ({ members }) => {
-      (members[1] as MemberSlot).build = `node-${RELEASE_0_1}`;
-    },
-  });
-  expect((await finding(endpoints, 'versions-differ')).what).toMatch(
-    /m1: Conclave (?!0\.1\.0).*m2: Conclave 0\.1\.0, feature number 10\b/,
-  );
 });
 
 const onLinux = process.platform === 'linux' ? test : test.skip;

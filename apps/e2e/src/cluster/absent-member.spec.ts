@@ -1,53 +1,38 @@
-/** A new cluster whose third host starts much later, possibly with an earlier release. */
+/** A new cluster whose third host starts much later. */
 import { join } from 'node:path';
 import { mkdirSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { verifyWrites } from '../testing/cluster/membership.js';
-import { RELEASE_0_2, bundleRelease, healthy, httpGet, until } from '../testing/process.js';
-import { CURRENT_FEATURE } from '../testing/release/features.js';
+import { healthy, httpGet, until } from '../testing/process.js';
 
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-testWithCommits(RELEASE_0_2)(
-  'a quorum has every feature, and the last member joins if its release supports them',
-  async () => {
-    await bundleRelease(RELEASE_0_2);
-    cluster = await TestCluster.start({ members: 0, flags: ['--bcrypt-cost=4', '--enable-v2'] });
-    const [a, b, late] = [
-      await cluster.newMember('a'),
-      await cluster.newMember('b'),
-      await cluster.newMember('c'),
-    ];
-    const archive = join(cluster.directory, 'archive');
-    mkdirSync(archive);
-    for (const member of [a, b])
-      cluster.startMember(member, [`--backup-url=${pathToFileURL(archive).href}`]);
-    await healthy([a, b]);
-    for (const step of ['user add root:secret', 'user grant-role root root', 'put key value']) {
-      const args = [...step.split(' '), '--command-timeout=30s'];
-      expect(await etcdctl(a.clientUrl, args)).toMatchObject({ code: 0 });
-    }
-    expect((await fetch(`${a.clientUrl}/v2/keys/a?value=1`, { method: 'PUT' })).status).toBe(201);
-    await until('the write is backed up', async () => {
-      const pages = await Promise.all(
-        [a, b].map(({ clientUrl }) => httpGet(`${clientUrl}/metrics`)),
-      );
-      return pages.some(({ body }) => /^conclave_archive_revision 2$/m.test(body));
-    });
-    expect((await etcdctl(a.clientUrl, ['member', 'list'])).stdout).toContain('unstarted');
+test('a quorum has every feature, and the last member joins later', async () => {
+  cluster = await TestCluster.start({ members: 0, flags: ['--bcrypt-cost=4', '--enable-v2'] });
+  const [a, b, late] = [
+    await cluster.newMember('a'),
+    await cluster.newMember('b'),
+    await cluster.newMember('c'),
+  ];
+  const archive = join(cluster.directory, 'archive');
+  mkdirSync(archive);
+  for (const member of [a, b])
+    cluster.startMember(member, [`--backup-url=${pathToFileURL(archive).href}`]);
+  await healthy([a, b]);
+  for (const step of ['user add root:secret', 'user grant-role root root', 'put key value']) {
+    const args = [...step.split(' '), '--command-timeout=30s'];
+    expect(await etcdctl(a.clientUrl, args)).toMatchObject({ code: 0 });
+  }
+  expect((await fetch(`${a.clientUrl}/v2/keys/a?value=1`, { method: 'PUT' })).status).toBe(201);
+  await until('the write is backed up', async () => {
+    const pages = await Promise.all([a, b].map(({ clientUrl }) => httpGet(`${clientUrl}/metrics`)));
+    return pages.some(({ body }) => /^conclave_archive_revision 2$/m.test(body));
+  });
+  expect((await etcdctl(a.clientUrl, ['member', 'list'])).stdout).toContain('unstarted');
 
-    late.build = `node-${RELEASE_0_2}`;
-    cluster.startMember(late);
-    expect((await late.process.ended).code).toBe(1);
-    expect(late.process.output).toContain(`supports ${CURRENT_FEATURE}`);
-
-    late.build = 'node';
-    cluster.startMember(late);
-    await healthy(late);
-    await verifyWrites(cluster, []);
-  },
-  240_000,
-);
+  cluster.startMember(late);
+  await healthy(late);
+  await verifyWrites(cluster, []);
+});

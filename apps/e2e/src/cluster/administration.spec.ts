@@ -18,7 +18,7 @@ import {
   type ClientTls,
   type HttpServerProcess,
   type MemberBuild,
-  RELEASE_0_5,
+  PREVIOUS_RELEASE,
   bundleRelease,
   healthy,
   runApp,
@@ -186,17 +186,16 @@ describe('a bystander does not notice', () => {
     await expectUndisturbed();
   });
 
-  exhaustiveOnly(testWithCommits(RELEASE_0_5))('a downgrade and a finalization', async () => {
-    await bundleRelease(RELEASE_0_5);
-    // A cluster that this build has bootstrapped is already finalized.
-    const previous = `node-${RELEASE_0_5}` as const;
+  exhaustiveOnly(testWithCommits(PREVIOUS_RELEASE))('an upgrade and a downgrade', async () => {
+    await bundleRelease(PREVIOUS_RELEASE);
+    // A cluster that this build has bootstrapped is finalized, so it might not be able to downgrade.
+    const previous = `node-${PREVIOUS_RELEASE}` as const;
     await Promise.all(bystanders.splice(0).map((one) => one.stop()));
     await cluster.stop();
     await startCluster(previous);
     await apply(declaration('app', PREFIX));
     await Promise.all(cluster.gateways.map(startBystander));
     for (const build of ['node', previous, 'node'] as const) await restartMembers(build);
-    await ctl('upgrade finalize');
     await expectUndisturbed();
   });
 

@@ -3,11 +3,10 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@conclave/sdk';
 import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
-import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { archived } from '../testing/cluster/continuous-backup.js';
-import { bundleRelease, runApp } from '../testing/process.js';
+import { runApp } from '../testing/process.js';
 
 type Three = [MemberSlot, MemberSlot, MemberSlot];
 
@@ -138,17 +137,13 @@ describe('three members', () => {
   });
 });
 
-const testWithRelease = exhaustiveOnly(testWithCommits('e0f528a5'));
-
-testWithRelease('a join and a restore that release e0f528a5 began are finished', async () => {
-  await bundleRelease('e0f528a5');
+exhaustiveOnly(test)('an interrupted join and restore are finished', async () => {
   const before = async ({ directory, members }: TestCluster): Promise<void> => {
     const url = `file://${directory}/archive`;
     for (const member of members) member.flags = ['--backup-url', url, '--restore-from', url];
   };
   cluster = await TestCluster.start({
     members: 2,
-    build: 'node-e0f528a5',
     flags: AUTO_JOIN,
     before,
   });
@@ -175,7 +170,7 @@ testWithRelease('a join and a restore that release e0f528a5 began are finished',
     expect(records.join()).toContain('"restorePoint":"{');
 
     for (const [file, bytes] of parts) fs.writeFileSync(file, bytes);
-    for (const member of [a, b]) cluster.startMember(Object.assign(member, { build: 'node' }));
+    for (const member of [a, b]) cluster.startMember(member);
     await cluster.ready();
     expect(await valueAt(b)).toBe('value');
   } finally {

@@ -13,16 +13,7 @@ import {
   http,
 } from '../testing/discovery/environment.js';
 import { freePorts } from '../testing/ports.js';
-import {
-  type GatewayBuild,
-  type TestProcess,
-  bundleRelease,
-  healthy,
-  httpGet,
-  runApp,
-  startApp,
-  until,
-} from '../testing/process.js';
+import { type TestProcess, healthy, httpGet, runApp, startApp, until } from '../testing/process.js';
 
 const WAIT_MS = 60_000;
 const TOKEN = 'my-cluster';
@@ -74,13 +65,10 @@ function waitUntilPublished(name: string): Promise<void> {
   return until(`the token lists ${name}`, async () => (await publishedNames()) === name, WAIT_MS);
 }
 
-async function startGateway(
-  flags: readonly string[],
-  build: GatewayBuild = 'gateway',
-): Promise<string> {
+async function startGateway(flags: readonly string[]): Promise<string> {
   const [port] = await freePorts(1);
   const clientUrl = `http://127.0.0.1:${port}`;
-  const gateway = startApp(build, ['--listen-client-urls', clientUrl, ...flags]);
+  const gateway = startApp('gateway', ['--listen-client-urls', clientUrl, ...flags]);
   environment.keep(gateway);
   await healthy({ name: 'the gateway', clientUrl, process: gateway }, WAIT_MS);
   return clientUrl;
@@ -193,13 +181,10 @@ test('a cluster repairs a token that the service has lost, and reports a second 
   expect(await publishedNames()).toBe('second');
 });
 
-test('etcd and a released gateway read a token that has a publication as before', async () => {
-  await bundleRelease('8a0dfd4');
+test('etcd reads a token that has a publication like any other', async () => {
   const flags = await createToken('v2', 'local');
-  const first = await environment.startMember('conclave', 'first', flags);
+  await environment.startMember('conclave', 'first', flags);
   await waitUntilPublished('first');
-  await withClient(first.clientUrl, ({ kv }) => kv.put('key', 'value'));
-  expect(await valueAt(await startGateway(flags, 'gateway-8a0dfd4'))).toBe('value');
   // The proxy fallback would keep etcd running.
   const late = await environment.startMember('etcd', 'late', [
     ...flags,

@@ -7,7 +7,7 @@ import { conclavectl } from '../testing/cluster/membership.js';
 import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/environment.js';
 import { freePorts } from '../testing/ports.js';
 import {
-  RELEASE_0_2,
+  PREVIOUS_RELEASE,
   bundleRelease,
   healthy,
   httpGet,
@@ -142,10 +142,10 @@ test('members that spell the URL differently bootstrap one cluster, and restore 
 exhaustiveOnly(test)(
   'a cluster of the previous release turns on TLS, repairs a member, grows and shrinks',
   async () => {
-    await bundleRelease(RELEASE_0_2);
+    await bundleRelease(PREVIOUS_RELEASE);
     const service = await environment.startDiscovery(port, ['--initial-tokens', `${TOKEN}=3`]);
     const flags = ['--auto-join', '--discovery', `http://127.0.0.1:${port}/${TOKEN}`];
-    const old = `node-${RELEASE_0_2}` as const;
+    const old = `node-${PREVIOUS_RELEASE}` as const;
     // The releases must also agree on the IDs.
     const plain = await Promise.all([
       environment.startMember(old, 'n1', flags),

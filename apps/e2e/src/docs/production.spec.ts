@@ -38,8 +38,7 @@ import type { Host, Site } from '../testing/hosts/site.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import {
   type MemberBuild,
-  RELEASE_0_4,
-  RELEASE_0_5,
+  PREVIOUS_RELEASE,
   bundleRelease,
   httpGet,
   run as runProgram,
@@ -58,10 +57,9 @@ import {
 } from '../testing/recovery/follow-advice.js';
 
 const SYSTEMD_ROOT = process.env['SYSTEMD_ROOT'];
-const OLD_RELEASE = SYSTEMD_ROOT === undefined ? RELEASE_0_4 : RELEASE_0_5;
-/** Only a cluster that an earlier release has bootstrapped can be downgraded. */
-const OLD_BUILD =
-  isExhaustive || SYSTEMD_ROOT !== undefined ? (`node-${OLD_RELEASE}` as const) : null;
+/** A cluster that this build has bootstrapped is finalized, so it might not be able to downgrade. */
+const PREVIOUS_BUILD =
+  isExhaustive || SYSTEMD_ROOT !== undefined ? (`node-${PREVIOUS_RELEASE}` as const) : null;
 
 let site: Site;
 let [n1, n2, n3, workstation] = [] as unknown as [Host, Host, Host, Host];
@@ -124,12 +122,12 @@ async function write(value: string): Promise<void> {
 
 test('the setup gives a cluster with TLS, authentication and a backup', async () => {
   for (const step of SETUP_STEPS.slice(0, 2)) await follow(site, SETUP, step);
-  if (OLD_BUILD !== null) {
-    await bundleRelease(OLD_RELEASE);
-    for (const host of hosts) host.install(OLD_BUILD);
+  if (PREVIOUS_BUILD !== null) {
+    await bundleRelease(PREVIOUS_RELEASE);
+    for (const host of hosts) host.install(PREVIOUS_BUILD);
   }
   for (const step of SETUP_STEPS.slice(2)) await follow(site, SETUP, step);
-  if (OLD_BUILD !== null) await restartWith('node');
+  if (PREVIOUS_BUILD !== null) await restartWith('node');
   await expectHealthy();
   const report = await follow(site, SETUP, '5. Check the cluster and the backup');
   expect(report).toContain(': 3 members');
@@ -267,7 +265,7 @@ test('a dead member is replaced', async () => {
     const [block = ''] = codeBlocks(EMERGENCIES, 'sh', 'Replace a dead member');
     expect(await run(n3, block)).toContain('nothing to do: n3 is a member of the running cluster');
     await n3.crash();
-    await run(n3, `rm -r /var/lib/conclave/data/member/${OLD_BUILD === null ? 'raft' : 'log'}`);
+    await run(n3, 'rm -r /var/lib/conclave/data/member/raft');
     expect(await run(n3, block)).toContain('n3 is prepared');
     expect(directories()[2]).toEqual(['member', expect.stringMatching(/^member\.saved-/)]);
     await write('replaced');
@@ -483,17 +481,14 @@ test('withdrawn access stays withdrawn', async () => {
       for (const user of users) certificates.set(user, userTls(site, user));
     },
     async revoke(user) {
-      // A cluster that can still be downgraded has only the list.
-      if (OLD_BUILD === null) {
-        const [block = ''] = codeBlocks(SECURITY, 'sh', 'Revoke a certificate');
-        await run(workstation, block.replace('pki ann', `pki ${user}`));
-        const read = () => deployment.get('withdrawal/key', { certificate: user });
-        await until('every server rejects it', async () =>
-          (await read()).every((text) => /Error/.test(text)),
-        );
-        // Gateways need the list only for a certificate that the cluster has not revoked.
-        await run(workstation, `conclavectl certs renew pki --users ${user}`);
-      }
+      const [revoke = ''] = codeBlocks(SECURITY, 'sh', 'Revoke a certificate');
+      await run(workstation, revoke.replace('pki ann', `pki ${user}`));
+      const read = () => deployment.get('withdrawal/key', { certificate: user });
+      await until('every server rejects it', async () =>
+        (await read()).every((text) => /Error/.test(text)),
+      );
+      // Gateways need the list only for a certificate that the cluster has not revoked.
+      await run(workstation, `conclavectl certs renew pki --users ${user}`);
       for (const block of codeBlocks(SECURITY, 'sh', 'Install a revocation list'))
         for (const host of hostsOf(site, block))
           await run(host, block.replace('pki ann', `pki ${user}`));
@@ -516,8 +511,8 @@ test('withdrawn access stays withdrawn', async () => {
           },
         },
       }),
-      ...(OLD_BUILD !== null && {
-        'a downgrade': { run: () => restartWith(OLD_BUILD) },
+      ...(PREVIOUS_BUILD !== null && {
+        'a downgrade': { run: () => restartWith(PREVIOUS_BUILD) },
         'an upgrade': { run: () => restartWith('node') },
       }),
     },

@@ -9,7 +9,7 @@ import {
 } from '../testing/feed/feed-setup.js';
 import { caughtUp, storeView } from '../testing/feed/load.js';
 import { NatsServer } from '../testing/feed/nats.js';
-import { RELEASE_0_2, bundleRelease, healthy, until } from '../testing/process.js';
+import { PREVIOUS_RELEASE, bundleRelease, healthy, until } from '../testing/process.js';
 
 const FORCE = '--force-new-cluster';
 
@@ -186,8 +186,8 @@ exhaustiveOnly(test)('a promoted standby continues the stream', async () => {
 exhaustiveOnly(test)(
   'the stream of the previous release is closed to a copy, and survives an upgrade and a downgrade',
   async () => {
-    await bundleRelease(RELEASE_0_2);
-    const build = `node-${RELEASE_0_2}` as const;
+    await bundleRelease(PREVIOUS_RELEASE);
+    const build = `node-${PREVIOUS_RELEASE}` as const;
     await FeedSetup.run(await NatsServer.start(), { build }, async (setup) => {
       const { nats, member } = setup;
       await caughtUp(nats, setup.client());

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Client, prefix } from '@conclave/sdk';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { type Path, poorLink } from '../testing/poor-path.js';
-import { RELEASE_0_2, bundleRelease, run } from '../testing/process.js';
+import { run } from '../testing/process.js';
 
 const VALUE = randomBytes(500_000).toString('hex');
 
@@ -21,7 +21,6 @@ print(len(channel.unary_unary('/etcdserverpb.KV/Range')(bytes([10, 1, 112, 18, 1
 
 const relays: Path[] = [];
 let cluster: TestCluster;
-beforeAll(() => bundleRelease(RELEASE_0_2), 180_000);
 afterEach(async () => {
   await cluster.stop();
   for (const relay of relays.splice(0)) await relay.close();
@@ -34,48 +33,39 @@ async function distant(url: string): Promise<string> {
   return relay.address;
 }
 
-test.each([
-  ['gateway', 'node'],
-  ['gateway', `node-${RELEASE_0_2}`],
-  [`gateway-${RELEASE_0_2}`, 'node'],
-] as const)(
-  'Go, grpcio and the SDK transfer large values through %s to %s',
-  async (gatewayBuild, build) => {
-    cluster = await TestCluster.start({
-      members: 1,
-      gateways: 1,
-      build,
-      gatewayBuild,
-      async before({ members }) {
-        const { peerUrl } = members[0]!;
-        Object.assign(members[0]!, {
-          listenPeerUrl: peerUrl,
-          peerUrl: `http://${await distant(peerUrl)}`,
-        });
-      },
-    });
-    const endpoint = await distant(cluster.gateways[0]!.clientUrl);
-    const python = await run('/usr/bin/python3', ['-c', GRPCIO, endpoint]);
-    expect(python).toMatchObject({ code: 0, stdout: '8\n' });
+test('Go, grpcio and the SDK transfer large values through a gateway', async () => {
+  cluster = await TestCluster.start({
+    members: 1,
+    gateways: 1,
+    async before({ members }) {
+      const { peerUrl } = members[0]!;
+      Object.assign(members[0]!, {
+        listenPeerUrl: peerUrl,
+        peerUrl: `http://${await distant(peerUrl)}`,
+      });
+    },
+  });
+  const endpoint = await distant(cluster.gateways[0]!.clientUrl);
+  const python = await run('/usr/bin/python3', ['-c', GRPCIO, endpoint]);
+  expect(python).toMatchObject({ code: 0, stdout: '8\n' });
 
-    const go = (args: string[], input = '') =>
-      etcdctl(endpoint, ['--command-timeout=60s', ...args], input);
-    expect(await go(['put', 'go'], VALUE)).toMatchObject({ code: 0 });
-    expect(await go(['snapshot', 'save', join(cluster.directory, 'backup')])).toMatchObject({
-      code: 0,
-    });
+  const go = (args: string[], input = '') =>
+    etcdctl(endpoint, ['--command-timeout=60s', ...args], input);
+  expect(await go(['put', 'go'], VALUE)).toMatchObject({ code: 0 });
+  expect(await go(['snapshot', 'save', join(cluster.directory, 'backup')])).toMatchObject({
+    code: 0,
+  });
 
-    for (const scheme of ['http', 'ws']) {
-      const client = new Client({ endpoints: [`${scheme}://${endpoint}`], timeoutMs: 60_000 });
-      try {
-        await client.kv.put(scheme, VALUE);
-        for (const key of ['go', scheme])
-          expect((await client.kv.get(key))?.text() === VALUE).toBe(true);
-        const { entries } = await client.kv.list(prefix('p'));
-        expect(entries.map(({ value }) => value.length)).toEqual(Array(8).fill(2 ** 20));
-      } finally {
-        client.close();
-      }
+  for (const scheme of ['http', 'ws']) {
+    const client = new Client({ endpoints: [`${scheme}://${endpoint}`], timeoutMs: 60_000 });
+    try {
+      await client.kv.put(scheme, VALUE);
+      for (const key of ['go', scheme])
+        expect((await client.kv.get(key))?.text() === VALUE).toBe(true);
+      const { entries } = await client.kv.list(prefix('p'));
+      expect(entries.map(({ value }) => value.length)).toEqual(Array(8).fill(2 ** 20));
+    } finally {
+      client.close();
     }
-  },
-);
+  }
+});

@@ -8,7 +8,6 @@ import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import {
   AuthService,
   KvService,
@@ -19,12 +18,10 @@ import {
 } from '@conclave/wire';
 import { type ClusterOptions, TestCluster } from '../testing/cluster/cluster.js';
 import { leaderOf } from '../testing/cluster/membership.js';
-import { bundleRelease, httpGet, run, tool, until } from '../testing/process.js';
+import { httpGet, run, until } from '../testing/process.js';
 import { RawCallError, RawClient } from '../testing/clients/raw-client.js';
 import { putOf } from '../testing/cluster/steady-client.js';
-import { testWithCommits } from '@conclave/testkit/prerequisites';
 
-const BENCH = tool('bench/main.ts');
 /** A gateway sends reads to followers only while 256 are pending. */
 const BURST_GETS = 1_000;
 const BURST_PAUSE_MS = 100;
@@ -32,8 +29,6 @@ const READ_PAUSE_MS = 50;
 const READERS = 20;
 const KEY = 'count';
 const RANGE = RangeRequest.create({ key: Buffer.from(KEY) });
-
-const exhaustiveWithCommit = (commit: string) => exhaustiveOnly(testWithCommits(commit));
 
 type Credentials = Readonly<Record<string, string>>;
 
@@ -154,19 +149,6 @@ describe('under load', () => {
     isOver = true;
     expect(errors).toEqual([]);
   });
-
-  exhaustiveWithCommit('e6a71f5')(
-    'the cache is bypassed for members of release e6a71f5',
-    async () => {
-      await bundleRelease('e6a71f5');
-      await start({ build: 'node-e6a71f5' });
-      const { errors, moreReads } = incrementAndRead(connect(cluster.members[0]?.clientUrl));
-      await moreReads(20 * READERS);
-      isOver = true;
-      expect(errors).toEqual([]);
-      expect(await cacheHits()).toBe(0);
-    },
-  );
 });
 
 describe('with authentication', () => {
@@ -283,41 +265,6 @@ describe('with authentication', () => {
     } finally {
       rmSync(directory, { recursive: true, force: true });
     }
-  });
-
-  /** Enables authentication, and checks the results for a permitted user and for another. */
-  async function checkPermissions(): Promise<void> {
-    await member.call(AuthService.authEnable, {});
-    const [ann, eve] = [await login('ann'), await login('eve')];
-    for (let i = 0; i < 10; i++) {
-      expect(await burst(ann)).toEqual([OK]);
-      expect(await rejection(eve)).toBe(DENIED);
-    }
-  }
-
-  testWithCommits('8a0dfd4')('the cache is bypassed for members of release 8a0dfd4', async () => {
-    await bundleRelease('8a0dfd4');
-    await start({ build: 'node-8a0dfd4' });
-    await untilCached({});
-    const hits = await cacheHits();
-    await checkPermissions();
-    expect(await cacheHits()).toBe(hits);
-  });
-
-  exhaustiveWithCommit('8a0dfd4')('a gateway of release 8a0dfd4 bypasses its cache', async () => {
-    await bundleRelease('8a0dfd4');
-    await start({ gatewayBuild: 'gateway-8a0dfd4' });
-    // The older gateway caches only requests that arrive in one piece, as those of the benchmark do.
-    const bench = async (...flags: string[]): Promise<number> => {
-      const size = ['--clients', '100', '--keys', '10', '--seconds', '1'];
-      const args = [...BENCH, 'get', '--endpoints', gateway.endpoint, ...size, ...flags];
-      expect(await run(process.execPath, args, { timeoutMs: 60_000 })).toMatchObject({ code: 0 });
-      return cacheHits();
-    };
-    let hits = 0;
-    await until('the cache serves gets', async () => (hits = await bench()) > 0);
-    await checkPermissions();
-    expect(await bench('--user', 'root:root')).toBe(hits);
   });
 
   /** Prints the distinct results of 2,000 gets, each with its own metadata and deadline. */

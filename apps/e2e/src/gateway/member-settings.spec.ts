@@ -3,8 +3,7 @@ import { Client } from '@conclave/sdk';
 import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { testWithCommits } from '@conclave/testkit/prerequisites';
-import { RELEASE_0_3, bundleRelease, healthy, until } from '../testing/process.js';
+import { until } from '../testing/process.js';
 
 const RAISED = ['--max-request-bytes=4000000', '--election-timeout=1500'];
 const VALUE = Buffer.alloc(3_000_000, 'v');
@@ -67,21 +66,6 @@ test('every protocol follows a change of the limit, unless the gateway has the f
     client.close();
     socket.close();
   }
-});
-
-testWithCommits(RELEASE_0_3)('the defaults apply with a released member or gateway', async () => {
-  await bundleRelease(RELEASE_0_3);
-  const build = `node-${RELEASE_0_3}` as const;
-  cluster = await TestCluster.start({ members: 1, gateways: 1, build, flags: RAISED });
-  const gateway = cluster.gateways[0] as GatewaySlot;
-  expect(await putOnce(gateway)).toContain(TOO_LARGE);
-
-  (cluster.members[0] as MemberSlot).build = 'node';
-  await restartMember([], '"max-request-bytes":4000000');
-  expect(await putOnce(gateway)).toBe('stored');
-  const released = await cluster.newGateway(`gateway-${RELEASE_0_3}`);
-  await healthy([released], 60_000);
-  expect(await putOnce(released)).toContain(TOO_LARGE);
 });
 
 exhaustiveOnly(test)(

@@ -117,13 +117,8 @@ async function freeze({ process }: GatewaySlot | MemberSlot): Promise<void> {
 
 const lines = (): string[] => readFileSync(file('log'), 'utf8').split('\n').slice(0, -1);
 
-test.each<[string, Kind[]]>([
-  [
-    'seven kinds of client',
-    ['curl', 'python', 'go', 'sdk', 'conclavectl', 'etcdctl', 'concurrency'],
-  ],
-  ['new and released clients', ['python', 'go', 'released-python', 'released-go']],
-])('%s never overlap, lose no increment, and all get their turn', async (_name, kinds) => {
+test('seven kinds of client never overlap, lose no increment, and all get their turn', async () => {
+  const kinds: Kind[] = ['curl', 'python', 'go', 'sdk', 'conclavectl', 'etcdctl', 'concurrency'];
   const admin = await startCluster();
   const workers = await startWorkers(kinds);
   const finished = Promise.all(workers.values());

@@ -2,13 +2,12 @@
 import { cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
-import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { AUTO_JOIN, PROMOTED, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { SLOW_PAUSE_MS, Writer } from '../testing/cluster/load.js';
 import { address, memberIds, verifyWrites, waitForRemoval } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
-import { type MemberBuild, bundleRelease, healthy, httpGet, until } from '../testing/process.js';
+import { healthy, httpGet, until } from '../testing/process.js';
 
 type Three = [MemberSlot, MemberSlot, MemberSlot];
 
@@ -126,22 +125,12 @@ test('with --rejoin-after-removal, a removed member idles until it is restarted'
   expect(movedAside(second)).toHaveLength(1);
 });
 
-async function expectNoAdmission(build: MemberBuild): Promise<void> {
-  cluster = await TestCluster.start({ members: 1, build });
+test('a member without the flag admits no member', async () => {
+  cluster = await TestCluster.start({ members: 1 });
   const applicant = await cluster.newMember('m2');
-  applicant.build = 'node';
   cluster.startMember(applicant, AUTO_JOIN);
-  await logged(applicant, 'it runs without --auto-join, or an earlier release');
+  await logged(applicant, 'it runs without --auto-join');
   expect((await memberIds(address(cluster.members[0] as MemberSlot))).size).toBe(1);
-}
-
-test('a member without the flag admits no member', () => expectNoAdmission('node'));
-
-const testWithRelease = exhaustiveOnly(testWithCommits('8a0dfd4'));
-
-testWithRelease('a member of an earlier release admits no member', async () => {
-  await bundleRelease('8a0dfd4');
-  await expectNoAdmission('node-8a0dfd4');
 });
 
 test('a new member at the address of a dead one forms its own cluster, with the same token', async () => {

@@ -1,16 +1,10 @@
-/** The procedure of docs/guides/operators/upgrade.md, into the real builds of earlier releases. */
+/** The procedure of docs/guides/operators/upgrade.md, into the real build of the previous release. */
 import { assertDefined, encodeUtf8 } from '@conclave/base';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { LeaseService, QuotaPriority, QuotaService } from '@conclave/wire';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
-import {
-  type MemberBuild,
-  OLDEST_REVERSIBLE_RELEASE,
-  RELEASE_0_1,
-  bundleRelease,
-  runApp,
-} from '../testing/process.js';
+import { type MemberBuild, PREVIOUS_RELEASE, bundleRelease, runApp } from '../testing/process.js';
 
 const ROOT = ['--user', 'root:secret'];
 const KEY = encodeUtf8('a');
@@ -51,63 +45,65 @@ async function start(build: MemberBuild) {
   return { clientUrl, client, ctl, v2 };
 }
 
-const TARGETS = [RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE] as const;
-const testEach = testWithCommits(...TARGETS).each(TARGETS);
+const testWithRelease = testWithCommits(PREVIOUS_RELEASE);
 
-testEach('migrate switch moves all data into release %s, and lists the rest', async (release) => {
-  await bundleRelease(release);
-  const [source, target] = await Promise.all([start('node'), start(`node-${release}`)]);
-  await source.client.leaseGrant(7n, 600);
-  for (const value of ['1', '2', '3']) {
-    await source.client.put({ key: KEY, value: encodeUtf8(value), lease: 7n });
-  }
-  await source.client.compact({ revision: 3 });
-  for (let i = 0; i < 20; i++) await source.v2('PUT', `/dir/_hidden?value=${i}`);
-  await source.v2('PUT', '/dir?dir=true&prevExist=true&ttl=600');
-  await source.v2('PUT', '/dir/key?value=v&ttl=500');
-  await source.v2('PUT', '/empty?dir=true');
-  await source.v2('POST', '/queue?value=first');
-  const quota = { prefix: KEY, maxKeys: 5, priority: QuotaPriority.LOW };
-  await source.client.call(QuotaService.set, quota);
-  await source.ctl('user', 'add', 'root:secret');
-  await source.ctl('role', 'add', 'root');
-  await source.ctl('user', 'grant-role', 'root', 'root');
-  const sides = ['--from', source.clientUrl, '--to', target.clientUrl];
-  const migrate = () => runApp('cli', ['migrate', 'switch', ...sides, ...ROOT, '--stop-writes']);
+testWithRelease(
+  'migrate switch moves all data into the previous release, and lists the rest',
+  async () => {
+    await bundleRelease(PREVIOUS_RELEASE);
+    const [source, target] = await Promise.all([start('node'), start(`node-${PREVIOUS_RELEASE}`)]);
+    await source.client.leaseGrant(7n, 600);
+    for (const value of ['1', '2', '3']) {
+      await source.client.put({ key: KEY, value: encodeUtf8(value), lease: 7n });
+    }
+    await source.client.compact({ revision: 3 });
+    for (let i = 0; i < 20; i++) await source.v2('PUT', `/dir/_hidden?value=${i}`);
+    await source.v2('PUT', '/dir?dir=true&prevExist=true&ttl=600');
+    await source.v2('PUT', '/dir/key?value=v&ttl=500');
+    await source.v2('PUT', '/empty?dir=true');
+    await source.v2('POST', '/queue?value=first');
+    const quota = { prefix: KEY, maxKeys: 5, priority: QuotaPriority.LOW };
+    await source.client.call(QuotaService.set, quota);
+    await source.ctl('user', 'add', 'root:secret');
+    await source.ctl('role', 'add', 'root');
+    await source.ctl('user', 'grant-role', 'root', 'root');
+    const sides = ['--from', source.clientUrl, '--to', target.clientUrl];
+    const migrate = () => runApp('cli', ['migrate', 'switch', ...sides, ...ROOT, '--stop-writes']);
 
-  await target.v2('PUT', '/_other?value=kept');
-  const refused = await migrate();
-  expect(refused.code).toBe(1);
-  expect(refused.stderr).toContain('--to already has v2 keys');
-  expect(await target.v2('GET', '/_other')).toMatchObject({ value: 'kept' });
-  await target.v2('DELETE', '/_other');
+    await target.v2('PUT', '/_other?value=kept');
+    const refused = await migrate();
+    expect(refused.code).toBe(1);
+    expect(refused.stderr).toContain('--to already has v2 keys');
+    expect(await target.v2('GET', '/_other')).toMatchObject({ value: 'kept' });
+    await target.v2('DELETE', '/_other');
 
-  await source.client.put({ key: encodeUtf8('b') });
-  await source.ctl('auth', 'enable');
-  const switched = await migrate();
-  expect(switched).toMatchObject({ code: 0, stderr: '' });
-  expect(switched.stdout).toMatch(
-    /not copied to --to:[^]*TTL of 1 lease[^]*revision metadata[^]*copied 1 quota\ncopied 3 v2 keys.*\nswitched at revision 5/,
-  );
+    await source.client.put({ key: encodeUtf8('b') });
+    await source.ctl('auth', 'enable');
+    const switched = await migrate();
+    expect(switched).toMatchObject({ code: 0, stderr: '' });
+    expect(switched.stdout).toMatch(
+      /not copied to --to:[^]*TTL of 1 lease[^]*revision metadata[^]*copied 1 quota\ncopied 3 v2 keys.*\nswitched at revision 5/,
+    );
 
-  for (const path of ['/?recursive=true&sorted=true', '/dir/_hidden']) {
-    expect(await target.v2('GET', path)).toEqual(await source.v2('GET', path));
-  }
-  await expect(target.v2('GET', '/_conclave-migration')).rejects.toThrow('Key not found');
-  await target.v2('POST', '/queue?value=second');
-  const { nodes } = await target.v2('GET', '/queue?sorted=true');
-  expect(nodes?.map(({ value }) => value)).toEqual(['first', 'second']);
+    for (const path of ['/?recursive=true&sorted=true', '/dir/_hidden']) {
+      expect(await target.v2('GET', path)).toEqual(await source.v2('GET', path));
+    }
+    await expect(target.v2('GET', '/_conclave-migration')).rejects.toThrow('Key not found');
+    await target.v2('POST', '/queue?value=second');
+    const { nodes } = await target.v2('GET', '/queue?sorted=true');
+    expect(nodes?.map(({ value }) => value)).toEqual(['first', 'second']);
 
-  await expect(target.client.range({ key: KEY })).rejects.toThrow('user name is empty');
-  await target.ctl(...ROOT, 'auth', 'disable');
-  expect((await target.client.range({ key: KEY, revision: 3 })).kvs).toMatchObject([
-    { createRevision: 2, modRevision: 3, version: 2, lease: 7n },
-  ]);
-  await expect(target.client.range({ key: KEY, revision: 2 })).rejects.toThrow('compacted');
-  const lease = await target.client.call(LeaseService.leaseTimeToLive, { ID: 7n });
-  expect(lease.grantedTTL).toBe(600);
-  expect((await target.client.call(QuotaService.list, {})).quotas).toMatchObject([
-    { limits: { maxKeys: 5, maxBytes: 0, priority: QuotaPriority.LOW }, usedKeys: 1 },
-  ]);
-  expect((await target.client.put({ key: KEY })).header?.revision).toBe(6);
-});
+    await expect(target.client.range({ key: KEY })).rejects.toThrow('user name is empty');
+    await target.ctl(...ROOT, 'auth', 'disable');
+    expect((await target.client.range({ key: KEY, revision: 3 })).kvs).toMatchObject([
+      { createRevision: 2, modRevision: 3, version: 2, lease: 7n },
+    ]);
+    await expect(target.client.range({ key: KEY, revision: 2 })).rejects.toThrow('compacted');
+    const lease = await target.client.call(LeaseService.leaseTimeToLive, { ID: 7n });
+    expect(lease.grantedTTL).toBe(600);
+    expect((await target.client.call(QuotaService.list, {})).quotas).toMatchObject([
+      { limits: { maxKeys: 5, maxBytes: 0, priority: QuotaPriority.LOW }, usedKeys: 1 },
+    ]);
+    expect((await target.client.put({ key: KEY })).header?.revision).toBe(6);
+  },
+);

@@ -6,7 +6,6 @@ import * as fs from 'node:fs';
 import { connect as connectHttp2 } from 'node:http2';
 import { join } from 'node:path';
 import { Client } from '@conclave/sdk';
-import { testWithCommits } from '@conclave/testkit/prerequisites';
 import {
   AuthService,
   ElectionService,
@@ -24,14 +23,7 @@ import { sendHttp } from '../testing/clients/json-client.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type ClusterOptions, TestCluster } from '../testing/cluster/cluster.js';
 import { putOf } from '../testing/cluster/steady-client.js';
-import {
-  type HttpServerProcess,
-  RELEASE_0_2,
-  bundleRelease,
-  httpGet,
-  runApp,
-  until,
-} from '../testing/process.js';
+import { type HttpServerProcess, httpGet, runApp, until } from '../testing/process.js';
 
 jest.setTimeout(240_000);
 
@@ -459,23 +451,5 @@ describe('with a cluster for each test', () => {
     const texts = files.map((file) => fs.readFileSync(join(cluster.directory, file), 'utf8'));
     expect(files.length).toBeGreaterThan(1);
     expect(texts.flatMap(parse)).toHaveLength(total);
-  });
-
-  testWithCommits(RELEASE_0_2)('works beside released members and gateways', async () => {
-    await bundleRelease(RELEASE_0_2);
-    await start({ build: `node-${RELEASE_0_2}` });
-    await connect(member()).put(putOf('secret/hot', VALUE));
-    await enableAuth('ann', 'bob');
-    const [ann, bob] = [await logIn(member(), 'ann'), await logIn(gateway(), 'bob')];
-    await expectCachedReads('secret/hot', { ann, bob });
-    await stop();
-
-    await start({ gatewayBuild: `gateway-${RELEASE_0_2}` });
-    const client = connect(gateway());
-    await client.put(putOf('a', VALUE));
-    await client.range({ key: bytes('a') });
-    expect(await logged(member(), 'Put', 'a')).toMatchObject([{ client: ADDRESS }]);
-    const [read] = await logged(member(), 'Range', 'a');
-    expect([read?.client, read?.gateway]).toEqual([undefined, expect.stringMatching(/^g1 /)]);
   });
 });

@@ -2,11 +2,9 @@
  * Insight.Report and Insight.Top, forwarded by any member or gateway, including when a member is
  * down.
  */
-import { Client, type ClientError } from '@conclave/sdk';
-import { ClusterService, InsightService, type ReportResponse } from '@conclave/wire';
-import { testWithCommits } from '@conclave/testkit/prerequisites';
+import { Client } from '@conclave/sdk';
+import { InsightService, type ReportResponse } from '@conclave/wire';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { bundleRelease } from '../testing/process.js';
 
 let cluster: TestCluster;
 const clients: Client[] = [];
@@ -77,38 +75,3 @@ test('a killed member is reported as disconnected, instead of timing out', async
   });
   await Promise.all(asked);
 });
-
-const RELEASE = 'e6a71f5';
-
-testWithCommits(RELEASE)(
-  'during an upgrade, members of the first release are distinguished from failed members',
-  async () => {
-    await bundleRelease(RELEASE);
-    const older = await TestCluster.start({ members: 3, build: `node-${RELEASE}` });
-    try {
-      const [one] = older.members as [MemberSlot];
-      await one.process.stop('SIGTERM');
-      one.build = 'node';
-      older.startMember(one);
-      await older.ready();
-      const client = clientAt(one.clientUrl);
-      const { members } = await client.request(ClusterService.memberList, {});
-      const reported = members.map(async ({ name, ID }) => {
-        const asked = client.request(InsightService.report, { memberID: ID });
-        return [
-          name,
-          await asked.then(
-            () => 'reports',
-            ({ code }: ClientError) => code,
-          ),
-        ];
-      });
-      expect((await Promise.all(reported)).toSorted()).toEqual([
-        [one.name, 'reports'],
-        ...older.members.slice(1).map(({ name }) => [name, 'unimplemented']),
-      ]);
-    } finally {
-      await older.stop();
-    }
-  },
-);

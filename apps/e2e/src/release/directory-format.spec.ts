@@ -44,11 +44,8 @@ function deleteLogs(pattern: RegExp): void {
     if (pattern.test(name)) fs.rmSync(at(name), { recursive: true, force: true });
 }
 
-test('version 1 is converted at finalization, and then needs nothing that is named like a log', async () => {
+test('version 1 is converted, and then needs nothing that is named like a log', async () => {
   await open('1');
-  await restart();
-  expect(fs.readFileSync(at('identity'), 'utf8')).toContain('"format":1');
-  expect(fs.readdirSync(at('log'))).toContain('0000000000000001.log');
   await runApp('cli', ['--endpoints', clientUrl, 'upgrade', 'finalize']);
   await until('the conversion', () => fs.existsSync(at('raft')));
   await member?.stop('SIGKILL');

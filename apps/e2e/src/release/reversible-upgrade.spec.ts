@@ -1,20 +1,24 @@
 /**
- * Upgrades a cluster from the real build of the previous release, downgrades it, and upgrades and
- * finalizes it, all under load and with a continuous backup.
+ * Upgrades a cluster from the real build of the previous release, downgrades it and upgrades it again,
+ * all under load and with a continuous backup. One gateway is never upgraded.
  *
  * This test guards the rule that nothing is written in a new format before finalization: the previous
  * release reopens every data directory, receives a snapshot, and restores the backups and the archive.
  * If a change makes it fail, see "Change a stored format" in docs/internals/extending.md.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { sampledEach } from '@conclave/testkit/exhaustive';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { RawClient } from '../testing/clients/raw-client.js';
-import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import {
+  type GatewaySlot,
+  type MemberSlot,
+  TestCluster,
+  memberAddressFlags,
+} from '../testing/cluster/cluster.js';
 import {
   FullWatcher,
   Incrementer,
@@ -34,17 +38,10 @@ import {
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import {
+  type Bundle,
   type CliBuild,
-  type DiscoveryBuild,
   type MemberBuild,
-  RELEASE_0_1,
-  OLDEST_REVERSIBLE_RELEASE,
   PREVIOUS_RELEASE,
-  RELEASE_0_2,
-  RELEASE_0_3,
-  RELEASE_0_4,
-  RELEASE_0_5,
-  type ReversibleRelease,
   type TestProcess,
   bundleRelease,
   healthy,
@@ -53,24 +50,10 @@ import {
   startApp,
   until,
 } from '../testing/process.js';
-import { CURRENT_FEATURE } from '../testing/release/features.js';
 
-const FEATURES: Record<ReversibleRelease, number> = {
-  '356e954': 9,
-  e0f528a5: 10,
-  '5de4b072': 11,
-  b285dfd5: 13,
-  '46d0a3e3': 13,
-  '0d69d47f': 13,
-  '2bc1efeb': 14,
-};
-const VERSIONS: Partial<Record<ReversibleRelease, string>> = {
-  '5de4b072': '0.2.0',
-  b285dfd5: '0.3.0',
-  '46d0a3e3': '0.4.0',
-  '0d69d47f': '0.5.0',
-  '2bc1efeb': '0.6.0',
-};
+const OLD = PREVIOUS_RELEASE;
+const PREVIOUS_VERSION = '0.7.0';
+const PREVIOUS_FEATURE = 14;
 const COMMIT = expect.stringMatching(/^[\da-f]{8}/);
 const VERSION: string = JSON.parse(readFileSync(join(REPO_ROOT, 'package.json'), 'utf8')).version;
 /** How the previous release reports a file that it skips or replaces instead of failing. */
@@ -83,7 +66,6 @@ const PAUSE_MS = 300;
 
 const running: { stop(): Promise<unknown> }[] = [];
 let cluster: TestCluster;
-let old: ReversibleRelease;
 let directory: string;
 let archive: string;
 
@@ -126,7 +108,7 @@ async function restart(member: MemberSlot, build: MemberBuild, signal: NodeJS.Si
   member.build = build;
   cluster.startMember(member);
   await cluster.ready();
-  if (build === `node-${old}`) expect(member.process.output).not.toMatch(FORMAT_COMPLAINT);
+  if (build === `node-${OLD}`) expect(member.process.output).not.toMatch(FORMAT_COMPLAINT);
 }
 
 async function restartGateway(build: GatewaySlot['build']): Promise<void> {
@@ -180,7 +162,7 @@ async function archiveMetric(name: string): Promise<number> {
 async function expectRestorable(cli: CliBuild, args: string[], revision: number, hash: number) {
   const restored = await TestCluster.start({
     members: 1,
-    build: `node-${old}`,
+    build: `node-${OLD}`,
     flags: ['--enable-v2'],
     before: async ({ members: [member] }) => {
       const { name, dataDir, peerUrl } = member as MemberSlot;
@@ -204,60 +186,25 @@ async function expectBackupsRestorable(reader: RawClient): Promise<void> {
   const revision = header?.revision ?? 0;
   const file = join(directory, 'new.backup');
   await conclavectl('snapshot', 'save', file);
-  await expectRestorable(`cli-${old}`, ['snapshot', 'restore', file], revision, hash);
+  await expectRestorable(`cli-${OLD}`, ['snapshot', 'restore', file], revision, hash);
   await until('the archive is current', async () => (await archiveMetric('revision')) >= revision);
   const restore = ['backup', 'restore', '--from', archive, `--to-revision=${revision}`];
-  for (const cli of [`cli-${old}`, 'cli'] as const)
+  for (const cli of [`cli-${OLD}`, 'cli'] as const)
     await expectRestorable(cli, restore, revision, hash);
 }
-
-/** An upgrade between releases with the same feature number has nothing to finalize. */
-const needsFinalization = (): boolean => FEATURES[old] < CURRENT_FEATURE;
 
 async function upgrade(): Promise<void> {
   const [m1, m2, m3] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   await restart(m1, 'node');
   // Until the next release sets its version, this build has that of the previous one.
-  const state =
-    VERSIONS[old] === VERSION ? 'none in progress' : 'in progress, with nothing to finalize';
-  if (needsFinalization()) await expectInProgress(m1, m2, m3);
-  else expect(await statusOutput()).toContain(state);
+  const state = VERSION === PREVIOUS_VERSION ? 'none in progress' : 'in progress';
+  expect(await statusOutput()).toContain(state);
   await restartGateway('gateway');
   await restart(m2, 'node');
   await restart(m3, 'node');
 }
 
-async function expectInProgress(m1: MemberSlot, m2: MemberSlot, m3: MemberSlot): Promise<void> {
-  await expectStatus({
-    state: 'in-progress',
-    can_roll_back: true,
-    finalize_in_seconds: null,
-    members: [
-      { version: VERSION, commit: COMMIT, supported_feature: CURRENT_FEATURE },
-      ...[m2, m3].map(() => ({
-        version: VERSIONS[old] ?? '0.1.0',
-        supported_feature: FEATURES[old],
-      })),
-    ],
-  });
-  const early = await runApp('cli', ['upgrade', 'finalize', '--endpoints', m1.clientUrl]);
-  expect(early.code).toBe(1);
-  expect(early.stderr).toContain(`${m2.name} runs an older release`);
-}
-
-async function hold(): Promise<void> {
-  await until('finalization is scheduled', async () => {
-    return /automatic, in 7[12] hours/.test(await statusOutput());
-  });
-  await conclavectl('upgrade', 'hold');
-  await until('doctor reports the hold', async () => {
-    const { stdout } = await runApp('cli', ['doctor', ...connection()]);
-    return /note upgrade-pending: .*held/.test(stdout);
-  });
-}
-
 async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<void> {
-  if (needsFinalization()) await hold();
   await storeEverything('new');
   // A compaction beyond the watcher's revision would cancel it.
   await conclavectl('compaction', '--physical', String(watcher.revision));
@@ -267,66 +214,37 @@ async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<voi
   });
   await expectBackupsRestorable(reader);
   await expectStatus({
-    ...(needsFinalization() && { state: 'pending', can_roll_back: true, held: true }),
-    feature: FEATURES[old],
-    gateways: [{ name: 'g1', version: VERSION, commit: COMMIT }],
+    feature: PREVIOUS_FEATURE,
+    gateways: [
+      { name: 'g1', version: VERSION, commit: COMMIT },
+      { name: 'g2', version: PREVIOUS_VERSION },
+    ],
   });
 }
 
 /** One member is killed, so the previous release replays its log. Another receives a snapshot. */
 async function downgrade(): Promise<void> {
   const [first, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
-  const replaced = await replace(first, 'm5', `node-${old}`);
-  await restart(second, `node-${old}`, 'SIGKILL');
-  await restart(third, `node-${old}`);
-  // Release 356e954 does not record the version of a gateway.
-  const gatewayVersion = old === '356e954' ? 'unknown' : VERSION;
-  expect(await statusOutput()).toMatch(RegExp(`none in progress[^]*gateway +${gatewayVersion}`));
-  await restartGateway(`gateway-${old}`);
+  const replaced = await replace(first, 'm5', `node-${OLD}`);
+  await restart(second, `node-${OLD}`, 'SIGKILL');
+  await restart(third, `node-${OLD}`);
+  expect(await statusOutput()).toMatch(RegExp(`none in progress[^]*gateway +${VERSION}`));
+  await restartGateway(`gateway-${OLD}`);
   for (const member of [replaced, second, third]) await expectEverything(member, 'new');
-  await succeed(`cli-${old}`, 'backup', 'verify', '--from', archive, '--latest');
+  await succeed(`cli-${OLD}`, 'backup', 'verify', '--from', archive, '--latest');
 }
 
-async function finalize(): Promise<void> {
-  if (!needsFinalization()) return;
-  await expectStatus({ state: 'pending', held: true });
-  expect(await conclavectl('upgrade', 'finalize')).toContain('Upgrade finalized');
-  await expectStatus({ state: 'finalized', can_roll_back: false });
-  const member = cluster.members[0] as MemberSlot;
-  await until('the WAL is renamed', () => existsSync(join(member.dataDir, 'member', 'raft')));
-  await member.process.stop('SIGTERM');
-  member.build = `node-${old}`;
-  cluster.startMember(member);
-  expect((await member.process.ended).code).toBe(1);
-  expect(member.process.output).toMatch(/identity has unsupported format 2/);
-  await restart(member, 'node');
-}
+const testWithRelease = testWithCommits(OLD);
 
-const testEach = sampledEach<ReversibleRelease>(
-  testWithCommits(
-    PREVIOUS_RELEASE,
-    RELEASE_0_5,
-    RELEASE_0_4,
-    RELEASE_0_3,
-    RELEASE_0_2,
-    RELEASE_0_1,
-    OLDEST_REVERSIBLE_RELEASE,
-  ),
-  // An upgrade from 0.5.0 has a feature to finalize, unlike one from 0.6.0.
-  [PREVIOUS_RELEASE, RELEASE_0_5],
-  [RELEASE_0_4, RELEASE_0_3, RELEASE_0_2, RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE],
-);
-
-testEach(
-  'an upgrade from %s is undone, repeated and finalized without losing a write or an event',
-  async (release) => {
-    old = release;
-    await bundleRelease(old);
+testWithRelease(
+  'an upgrade is undone and repeated without losing a write or an event',
+  async () => {
+    await bundleRelease(OLD);
     cluster = await TestCluster.start({
       members: 3,
-      gateways: 1,
-      build: `node-${old}`,
-      gatewayBuild: `gateway-${old}`,
+      gateways: 2,
+      build: `node-${OLD}`,
+      gatewayBuild: `gateway-${OLD}`,
       flags: [
         `--backup-url=${archive}`,
         '--backup-interval=15s',
@@ -336,21 +254,23 @@ testEach(
       ],
     });
     running.push(cluster);
-    const { clientUrl } = cluster.gateways[0] as GatewaySlot;
+    const [{ clientUrl }, unchanged] = cluster.gateways as [GatewaySlot, GatewaySlot];
     await storeEverything('old');
-    const writer = new Writer('w', clientUrl, PAUSE_MS).start();
+    const writers = [clientUrl, unchanged.clientUrl].map((url, i) =>
+      new Writer(`w${i}`, url, PAUSE_MS).start(),
+    );
     const counter = new Incrementer('counter', clientUrl, PAUSE_MS).start();
     const watcher = new FullWatcher(clientUrl);
     const reader = new RawClient(clientUrl);
     try {
       const upgraded = (): Promise<void> => runUpgraded(reader, watcher);
-      for (const phase of [upgrade, upgraded, downgrade, upgrade, finalize]) {
+      for (const phase of [upgrade, upgraded, downgrade, upgrade]) {
         await phase();
-        await nextWrite(writer);
+        for (const writer of writers) await nextWrite(writer);
       }
 
       await counter.stop();
-      await verifyWrites(cluster, [writer]);
+      await verifyWrites(cluster, writers);
       const value = await counterValue(reader, counter.key);
       expect(value).toBeGreaterThanOrEqual(counter.acknowledged);
       expect(value).toBeLessThanOrEqual(counter.acknowledged + counter.unknown);
@@ -362,28 +282,42 @@ testEach(
       expect(watcher.failure).toBeNull();
       await expectEverything(cluster.members[0] as MemberSlot, 'old');
     } finally {
-      await Promise.all([writer.stop(), counter.stop()]);
+      await Promise.all([...writers, counter].map((one) => one.stop()));
       for (const one of [watcher, reader]) one.close();
     }
   },
   900_000,
 );
 
-testEach('release %s opens the discovery registry', async (release) => {
-  await bundleRelease(release);
-  const clientUrl = `http://127.0.0.1:${(await freePorts(1))[0]}`;
-  const flags = ['--listen-client-urls', clientUrl, '--data-dir', join(directory, 'registry')];
-  const start = async (build: DiscoveryBuild): Promise<TestProcess> => {
-    const process = startApp(build, flags);
-    running.push(process);
-    await healthy({ name: build, clientUrl, process });
-    return process;
-  };
-  const upgraded = await start('discovery');
-  const token = (await httpGet(`${clientUrl}/new?size=3`)).body.trim();
-  const registration = await fetch(`${token}/a1?value=m1=http://127.0.0.1:1`, { method: 'PUT' });
-  expect(registration.status).toBe(201);
-  await upgraded.stop();
-  await start(`discovery-${release}`);
-  expect((await httpGet(token)).body).toContain('m1=http://127.0.0.1:1');
-});
+testWithRelease(
+  'each release uses the discovery service and the registry of the other',
+  async () => {
+    await bundleRelease(OLD);
+    const urls = (await freePorts(4)).map((port) => `http://127.0.0.1:${port}`);
+    const [serviceUrl = '', clientUrl = '', peerUrl = '', gatewayUrl = ''] = urls;
+    const start = async (build: Bundle, url: string, flags: string[]): Promise<TestProcess> => {
+      const process = startApp(build, [`--listen-client-urls=${url}`, ...flags]);
+      running.push(process);
+      await healthy({ name: build, clientUrl: url, process });
+      return process;
+    };
+    const tokens: string[] = [];
+    for (const [service, other] of [
+      [`-${OLD}`, ''],
+      ['', `-${OLD}`],
+      [`-${OLD}`, ''],
+    ] as const) {
+      const registry = [`--data-dir=${join(directory, 'registry')}`];
+      const discovery = await start(`discovery${service}`, serviceUrl, registry);
+      for (const token of tokens) expect((await httpGet(token)).body).toContain(`m=${peerUrl}`);
+      const token = (await httpGet(`${serviceUrl}/new?size=1`)).body.trim();
+      const dataDir = join(directory, `m${tokens.push(token)}`);
+      const addresses = memberAddressFlags({ name: 'm', dataDir, clientUrl, peerUrl });
+      const member = await start(`node${other}`, clientUrl, [...addresses, `--discovery=${token}`]);
+      const gateway = await start(`gateway${service}`, gatewayUrl, [`--discovery=${token}`]);
+      await succeed('cli', 'put', 'key', 'value', '--endpoints', gatewayUrl);
+      await Promise.all([gateway, member, discovery].map((one) => one.stop()));
+    }
+  },
+  300_000,
+);

@@ -1,5 +1,5 @@
 /**
- * Opens the data that released commits stored, and compares it with the `expected.json` of each case.
+ * Opens the data that the first two releases stored, and compares it with the `expected.json` of each case.
  * `testdata/release/README.md` describes the cases.
  *
  * A data directory records its members' URLs, so those members listen on the loopback addresses that
@@ -22,7 +22,7 @@ import {
 import { sendHttp } from '../testing/clients/json-client.js';
 import { SEGMENT_FLAGS } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
-import { RELEASES, type TestProcess, httpGet, startApp, until } from '../testing/process.js';
+import { type TestProcess, httpGet, startApp, until } from '../testing/process.js';
 import {
   TIMEOUT_MS,
   conclavectl,
@@ -63,7 +63,7 @@ const directory = mkdtempSync(join(tmpdir(), 'conclave-release-'));
 const running: TestProcess[] = [];
 
 beforeAll(() => {
-  for (const release of RELEASES) extractRelease(release, directory);
+  for (const release of ['e6a71f5', '8a0dfd4']) extractRelease(release, directory);
 });
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));

@@ -2,10 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { formatSessionUuid } from '@conclave/base';
 import { Client } from '@conclave/sdk';
-import { testWithCommits } from '@conclave/testkit/prerequisites';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { RELEASE_0_2, RELEASE_0_3, bundleRelease, healthy, until } from '../testing/process.js';
+import { healthy, until } from '../testing/process.js';
 import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
 
 let cluster: TestCluster;
@@ -86,41 +84,35 @@ test('a write ID gives the first result on every server, and only to its request
   expect(await put(gateway, newId(), 'MQ==', token)).toBe('3');
 });
 
-const GATEWAY_BUILDS = ['gateway', `gateway-${RELEASE_0_3}`] as const;
-
-test.each(GATEWAY_BUILDS.slice(0, isExhaustive ? 2 : 1))(
-  'the SDK applies each write once, without an error, while gateways die and freeze: %s',
-  async (gatewayBuild) => {
-    if (gatewayBuild !== 'gateway') await bundleRelease(RELEASE_0_3);
-    await start({ members: 1, gateways: 2, gatewayBuild });
-    client = new Client({ endpoints: cluster.endpoints, timeoutMs: 30_000 });
-    let [acknowledged, isStopped] = [0, false];
-    const writers = Array.from({ length: 16 }, async () => {
-      for (; !isStopped; acknowledged++) await client.kv.put('counter', '');
-    });
-    const progress = async (): Promise<void> => {
-      const goal = acknowledged + 100;
-      await Promise.race([until('more writes', () => acknowledged >= goal), ...writers]);
-    };
+test('the SDK applies each write once, without an error, while gateways die and freeze', async () => {
+  await start({ members: 1, gateways: 2 });
+  client = new Client({ endpoints: cluster.endpoints, timeoutMs: 30_000 });
+  let [acknowledged, isStopped] = [0, false];
+  const writers = Array.from({ length: 16 }, async () => {
+    for (; !isStopped; acknowledged++) await client.kv.put('counter', '');
+  });
+  const progress = async (): Promise<void> => {
+    const goal = acknowledged + 100;
+    await Promise.race([until('more writes', () => acknowledged >= goal), ...writers]);
+  };
+  await progress();
+  for (const gateway of cluster.gateways) {
+    await gateway.process.stop('SIGKILL');
     await progress();
-    for (const gateway of cluster.gateways) {
-      await gateway.process.stop('SIGKILL');
-      await progress();
-      cluster.startGateway(gateway);
-      await healthy(gateway);
-    }
-    // A gateway that thaws still sends the writes that have been repeated meanwhile.
-    for (const { process } of cluster.gateways) {
-      process.kill('SIGSTOP');
-      await progress();
-      process.kill('SIGCONT');
-    }
+    cluster.startGateway(gateway);
+    await healthy(gateway);
+  }
+  // A gateway that thaws still sends the writes that have been repeated meanwhile.
+  for (const { process } of cluster.gateways) {
+    process.kill('SIGSTOP');
     await progress();
-    isStopped = true;
-    await Promise.all(writers);
-    expect((await client.kv.get('counter'))?.version).toBe(acknowledged);
-  },
-);
+    process.kill('SIGCONT');
+  }
+  await progress();
+  isStopped = true;
+  await Promise.all(writers);
+  expect((await client.kv.get('counter'))?.version).toBe(acknowledged);
+});
 
 test('a forced start ends the sessions, and the SDK continues with a new one', async () => {
   await start({ members: 1 });
@@ -136,36 +128,3 @@ test('a forced start ends the sessions, and the SDK continues with a new one', a
   await client.kv.put('counter', '');
   expect((await client.kv.get('counter'))?.version).toBe(2);
 });
-
-testWithCommits(RELEASE_0_2)(
-  'servers that cannot honor an ID apply nothing, and the SDK sends them ordinary writes',
-  async () => {
-    await bundleRelease(RELEASE_0_2);
-    cluster = await TestCluster.start({
-      members: 1,
-      gateways: 1,
-      build: `node-${RELEASE_0_2}`,
-    });
-    const [member, gateway] = [
-      cluster.members[0] as MemberSlot,
-      cluster.gateways[0] as GatewaySlot,
-    ];
-    const old = await cluster.newGateway(`gateway-${RELEASE_0_2}`);
-    let version = 0;
-    for (const isUpgraded of [false, true]) {
-      if (isUpgraded) {
-        await member.process.stop('SIGTERM');
-        member.build = 'node';
-        cluster.startMember(member);
-      }
-      await cluster.ready();
-      expect(await put(gateway, newId())).toContain('requires feature number 12');
-      for (const { clientUrl } of [member, gateway, old]) {
-        client = new Client(clientUrl);
-        await client.kv.put('a', '');
-        expect((await client.kv.get('a'))?.version).toBe(++version);
-        client.close();
-      }
-    }
-  },
-);

@@ -1,4 +1,4 @@
-/** Sends every method that accepts a write ID: twice to this release, and guarded to servers without IDs. */
+/** Sends every method that accepts a write ID: twice to Conclave, and guarded to etcd, which has no IDs. */
 import { randomBytes } from 'node:crypto';
 import {
   Status,
@@ -26,17 +26,9 @@ import {
 import { RawClient } from '../testing/clients/raw-client.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { ETCD_RELEASES, PEER_ETCD } from '../testing/etcd/releases.js';
-import type { Path } from '../testing/poor-path.js';
-import {
-  RELEASE_0_2,
-  RELEASE_0_1,
-  OLDEST_REVERSIBLE_RELEASE,
-  RELEASES,
-  type Release,
-  until,
-} from '../testing/process.js';
+import { until } from '../testing/process.js';
 import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
-import { etcd, released } from '../testing/sdk-servers.js';
+import { etcd } from '../testing/sdk-servers.js';
 
 const WRITES = METHOD_ROWS.filter(({ rule }) => rule.repeat === 'session').map(({ path }) => path);
 
@@ -86,27 +78,10 @@ test('a repeated write returns its first result from a gateway and from a member
   }
 });
 
-const OLD_RELEASES: readonly Release[] = isExhaustive
-  ? [...RELEASES, OLDEST_REVERSIBLE_RELEASE, RELEASE_0_1, RELEASE_0_2]
-  : [RELEASE_0_2];
-
-type Server = readonly [name: string, start: () => Promise<Path>];
-
-test.each<Server>([
-  ...(isExhaustive ? ETCD_RELEASES : [PEER_ETCD]).map((one): Server => [
-    `etcd ${one.name}`,
-    () => etcd(one),
-  ]),
-  ...OLD_RELEASES.flatMap((release) =>
-    (isExhaustive ? [0, 1] : [1]).map((gateways): Server => [
-      `${release} with ${gateways} gateways`,
-      () => released(release, gateways),
-    ]),
-  ),
-])(
-  '%s applies no guarded write',
-  async (_name, start) => {
-    const server = await start();
+test.each(isExhaustive ? ETCD_RELEASES : [PEER_ETCD])(
+  'etcd $name applies no guarded write',
+  async (release) => {
+    const server = await etcd(release);
     const client = new RawClient(server.address);
     try {
       const grant = LeaseService.leaseGrant;

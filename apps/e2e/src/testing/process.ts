@@ -14,39 +14,23 @@ const COMMAND_TIMEOUT_MS = 60_000;
 /** Detects a hang. On a busy machine, a healthy server can stall for a few seconds. */
 const HTTP_TIMEOUT_MS = 10_000;
 
-/** The released commits that this build must stay compatible with. */
-export const RELEASES = ['e6a71f5', '8a0dfd4'] as const;
-/** The oldest release to which a cluster can be downgraded before finalization. */
-export const OLDEST_REVERSIBLE_RELEASE = '356e954';
-/** The last release that reports version 0.1.0. */
-export const RELEASE_0_1 = 'e0f528a5';
-/** Its servers ignore a write ID. */
+/** The release with which a rolling upgrade and a downgrade must work: 0.7.0. */
+export const PREVIOUS_RELEASE = '5b6f9508';
+/** Releases that this build refuses as peers and gateways. */
 export const RELEASE_0_2 = '5de4b072';
-/** Its servers have the `Once` methods but reject a guarded write. */
-export const RELEASE_0_3 = 'b285dfd5';
-export const RELEASE_0_4 = '46d0a3e3';
 export const RELEASE_0_5 = '0d69d47f';
-/** The last release whose HTTP clients have a lock of their own. */
 export const RELEASE_0_6 = '2bc1efeb';
-export const PREVIOUS_RELEASE = RELEASE_0_6;
-/** The releases whose own tests and exported files this build must pass and accept, newest first. */
-export const RECENT_RELEASES = [RELEASE_0_6, RELEASE_0_5, RELEASE_0_4] as const;
-export type RecentRelease = (typeof RECENT_RELEASES)[number];
-export type ReversibleRelease =
-  | typeof OLDEST_REVERSIBLE_RELEASE
-  | typeof RELEASE_0_1
+export type Release =
+  | typeof PREVIOUS_RELEASE
   | typeof RELEASE_0_2
-  | typeof RELEASE_0_3
-  | typeof RELEASE_0_4
   | typeof RELEASE_0_5
   | typeof RELEASE_0_6;
-export type Release = (typeof RELEASES)[number] | ReversibleRelease;
 
 /** A member build: the current one, an older one, or one with failpoints (see `tools/build`). */
-export type MemberBuild = 'node' | 'node-feature-0' | `node-${Release}` | 'node-failpoints';
+export type MemberBuild = 'node' | `node-${Release}` | 'node-failpoints';
 export type GatewayBuild = 'gateway' | `gateway-${Release}`;
-export type CliBuild = 'cli' | `cli-${ReversibleRelease}`;
-export type DiscoveryBuild = 'discovery' | `discovery-${ReversibleRelease}`;
+export type CliBuild = 'cli' | `cli-${Release}`;
+export type DiscoveryBuild = 'discovery' | `discovery-${Release}`;
 export type Bundle = MemberBuild | GatewayBuild | CliBuild | DiscoveryBuild;
 
 /** Returns the path of an app's bundle. `E2E_DIST` overrides the directory. */
@@ -250,8 +234,7 @@ export function httpGet(url: string, tls?: ClientTls): Promise<{ status: number;
 
 /** Builds the programs of a release, unless they are up to date. */
 export async function bundleRelease(release: Release): Promise<void> {
-  const apps = RELEASES.some((one) => one === release) ? ['node', 'gateway'] : [];
-  const args = [...tool('build/previous-release.ts'), release, ...apps];
+  const args = [...tool('build/previous-release.ts'), release];
   const built = await run(process.execPath, args, { timeoutMs: 180_000 });
   if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
 }

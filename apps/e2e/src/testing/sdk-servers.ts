@@ -3,7 +3,6 @@ import { type ClusterOptions, TestCluster } from './cluster/cluster.js';
 import { type EtcdRelease, PEER_ETCD } from './etcd/releases.js';
 import { StockEtcd } from './etcd/stock-etcd.js';
 import { type LinkQuality, type Path, poorLink } from './poor-path.js';
-import { RELEASE_0_2, RELEASE_0_3, type Release, bundleRelease } from './process.js';
 
 const FLAGS = ['--bcrypt-cost=4'];
 
@@ -17,11 +16,6 @@ async function conclave(options: Partial<ClusterOptions>, links: Path[] = []): P
       for (const link of links) await link.close();
     },
   };
-}
-
-export async function released(release: Release, gateways: number): Promise<Path> {
-  await bundleRelease(release);
-  return conclave({ gateways, build: `node-${release}`, gatewayBuild: `gateway-${release}` });
 }
 
 export async function etcd(release: EtcdRelease): Promise<Path> {
@@ -47,7 +41,5 @@ export const PEER_ETCD_NAME = `etcd ${PEER_ETCD.name}`;
 export const SDK_SERVERS: Readonly<Record<string, () => Promise<Path>>> = {
   member: () => conclave({}),
   gateway: () => conclave({ gateways: 1 }),
-  'a gateway of 0.3.0': () => released(RELEASE_0_3, 1),
-  'a gateway of 0.2.0': () => released(RELEASE_0_2, 1),
   [PEER_ETCD_NAME]: () => etcd(PEER_ETCD),
 };

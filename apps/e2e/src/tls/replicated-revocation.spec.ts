@@ -10,9 +10,7 @@ import { freePorts } from '../testing/ports.js';
 import {
   type Bundle,
   type ClientTls,
-  RELEASE_0_5,
   type TestProcess,
-  bundleRelease,
   httpGet,
   isReady,
   runApp,
@@ -79,13 +77,16 @@ function start(app: Bundle, name: string, flags: string[], env = {}, from = 'pki
   return server;
 }
 
-function startMember(app: Bundle = 'node', env = {}): TestProcess {
+function startMember(env = {}): TestProcess {
   const flags = memberAddressFlags({ name: 'a', dataDir: at('a'), clientUrl: memberUrl, peerUrl });
-  return start(app, 'member', [...flags, `--initial-cluster=a=${peerUrl}`], env);
+  return start('node', 'member', [...flags, `--initial-cluster=a=${peerUrl}`], env);
 }
 
-function startGateway(app: Bundle = 'gateway'): TestProcess {
-  return start(app, 'gateway', [`--endpoints=${peerUrl}`, `--listen-client-urls=${gatewayUrl}`]);
+function startGateway(): TestProcess {
+  return start('gateway', 'gateway', [
+    `--endpoints=${peerUrl}`,
+    `--listen-client-urls=${gatewayUrl}`,
+  ]);
 }
 
 const ready = (...servers: TestProcess[]) =>
@@ -131,7 +132,7 @@ async function restore(file: string): Promise<void> {
 }
 
 test('a full store without authentication revokes what any copy has issued, but no replacement', async () => {
-  await ready(startMember('node', { CONCLAVE_QUOTA_BACKEND_BYTES: '1' }), startGateway());
+  await ready(startMember({ CONCLAVE_QUOTA_BACKEND_BYTES: '1' }), startGateway());
   expect((await ctl('put', 'full', 'v')).stderr).toContain('space exceeded');
   fs.cpSync(pki(), at('copy'), { recursive: true });
   await ok('certs', 'renew', at('copy'));
@@ -369,52 +370,18 @@ test('the command fails if a flag or a variable selects a cluster that does not 
   expect((await ctl('certs', 'revoke', at('other'))).code).toBe(2);
 });
 
-test('with release 0.5.0, the command warns, and the lists that Compose hosts publish apply', async () => {
-  await bundleRelease(RELEASE_0_5);
+test('a Compose member imports the revocation list that release 0.5.0 stored in a key', async () => {
   const [ann, bob] = [certificateOf('user-ann'), certificateOf('user-bob')];
-  fs.mkdirSync(at('secrets'));
-  fs.writeFileSync(at('secrets/nats-system'), '');
-  const reports = async (user: string, code: number, text: string) =>
-    expect(await ctl('certs', 'revoke', pki(), user)).toMatchObject({
-      code,
-      stderr: expect.stringContaining(text),
-    });
-  await ready(startMember(`node-${RELEASE_0_5}`));
-  await reports('ann', 0, 'run it on every host');
+  expect(await runApp('cli', ['certs', 'revoke', pki(), 'ann'])).toMatchObject({ code: 0 });
+  await ready(startMember());
+  const list = fs.readFileSync(pki('revoked.crl'), 'utf8');
+  await ok('put', '--', '_conclave/revoked-certificates', list);
+  expect(await results(ann, [memberUrl])).toEqual(['404']);
   await stopAll();
-  const gateway = startGateway();
-  await ready(startMember('node', { CONCLAVECTL_DEPLOYMENT: 'compose' }), gateway);
+  await ready(startMember({ CONCLAVECTL_DEPLOYMENT: 'compose' }), startGateway());
   await rejected(ann);
   expect(await results(bob)).toEqual(ACCEPTED);
-  await reports('bob', 0, 'until the upgrade is finalized');
-  await rejected(bob);
-  await gateway.stop();
-  await ok('upgrade', 'finalize');
-  await ready(startGateway(`gateway-${RELEASE_0_5}`));
-  await reports('bob', 1, 'these gateways run a release before 0.6.0');
-  expect(await results(certificateOf('user-root'))).toEqual(ACCEPTED);
-}, 300_000);
-
-test('before finalization and with an old gateway, only a flag makes the command fail', async () => {
-  await bundleRelease(RELEASE_0_5);
-  const reports = async (stderr: string): Promise<void> => {
-    const args = ['certs', 'revoke', pki(), 'ann'];
-    expect(await ctl(...args)).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining('lists 1 revoked certificate'),
-      stderr: expect.stringContaining(stderr),
-    });
-    expect((await ctl(...args, `--endpoints=${memberUrl}`)).code).toBe(1);
-  };
-  await ready(startMember(`node-${RELEASE_0_5}`));
-  await reports(NOT_COMMITTED);
-  await stopAll();
-  await ready(startMember());
-  await reports(NOT_COMMITTED);
-  await ok('upgrade', 'finalize');
-  await ready(startGateway(`gateway-${RELEASE_0_5}`));
-  await reports('Warning: these gateways run a release before 0.6.0');
-}, 300_000);
+});
 
 test.each([
   [[], 'requires a user name'],

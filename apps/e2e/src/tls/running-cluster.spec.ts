@@ -8,15 +8,7 @@ import { AUTO_JOIN, PROMOTED, logged, wipe } from '../testing/cluster/auto-join.
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { SteadyClient, putOf } from '../testing/cluster/steady-client.js';
 import { RawClient, type RawClientOptions } from '../testing/clients/raw-client.js';
-import {
-  type ClientTls,
-  RELEASE_0_2,
-  bundleRelease,
-  healthy,
-  httpGet,
-  runApp,
-  until,
-} from '../testing/process.js';
+import { type ClientTls, healthy, httpGet, runApp, until } from '../testing/process.js';
 
 type Mode = 'plaintext' | 'both' | 'tls';
 
@@ -70,7 +62,6 @@ function certificateFlags(name: string): string[] {
 function start(member: MemberSlot, mode: Mode, ...flags: string[]): void {
   const scheme = mode === 'plaintext' ? plain : secure;
   Object.assign(member, { clientUrl: scheme(member.clientUrl), peerUrl: scheme(member.peerUrl) });
-  member.build = 'node';
   member.flags = [
     `--listen-client-urls=${urlsFor(mode, member.clientUrl)}`,
     `--listen-peer-urls=${urlsFor(mode, member.peerUrl)}`,
@@ -87,7 +78,6 @@ async function restartAll(mode: Mode, ...flags: string[]): Promise<void> {
 
 async function restartGateway(mode: Mode): Promise<void> {
   await gateway.process.stop('SIGKILL');
-  gateway.build = 'gateway';
   gatewayFlags = [
     `--listen-client-urls=${urlsFor(mode, gateway.clientUrl)}`,
     `--endpoints=${cluster.members.map(({ peerUrl }) => urlsFor(mode, peerUrl)).join()}`,
@@ -138,11 +128,9 @@ async function diagnosis(): Promise<string> {
 }
 
 beforeAll(async () => {
-  await bundleRelease(RELEASE_0_2);
   cluster = await TestCluster.start({
     members: 3,
     gateways: 1,
-    build: `node-${RELEASE_0_2}`,
     failover: true,
     flags: AUTO_JOIN,
     gatewayFlags: () => gatewayFlags,
@@ -153,7 +141,7 @@ beforeAll(async () => {
 }, 240_000);
 afterAll(() => cluster.stop());
 
-test('two rolling restarts turn on TLS in a cluster of the previous release, without an error', async () => {
+test('two rolling restarts turn on TLS, without an error', async () => {
   await roll('both', new Application(gateway.clientUrl));
   expect(await conclavectl(m1.clientUrl, 'member', 'list')).toContain(plain(m1.peerUrl));
   await restartGateway('both');

@@ -2,23 +2,14 @@
  * Workers that increment `app/counter` under the lock `app/lock`, one for each kind of client. Each appends
  * `begin NAME` and `end NAME COUNT` to the file `log`, and exits once the file `stop` exists.
  */
-import { execFileSync } from 'node:child_process';
-import { appendFileSync, copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Client, put } from '@conclave/sdk';
 import { NEWEST_ETCD } from '../etcd/releases.js';
 import { REPO_ROOT } from '../paths.js';
-import { RELEASE_0_6, bundle, run } from '../process.js';
+import { bundle, run } from '../process.js';
 
-export type ProgramKind =
-  | 'curl'
-  | 'python'
-  | 'go'
-  | 'conclavectl'
-  | 'etcdctl'
-  | 'concurrency'
-  | 'released-python'
-  | 'released-go';
+export type ProgramKind = 'curl' | 'python' | 'go' | 'conclavectl' | 'etcdctl' | 'concurrency';
 
 /** Builds a worker in `directory`, and returns its command for a name. `flags` are those of etcdctl. */
 export async function buildWorker(
@@ -37,13 +28,8 @@ export async function buildWorker(
     copyFileSync(join(folder, file), join(home, file));
     return file;
   };
-  const addClient = (file: string): string => {
-    if (!kind.startsWith('released')) return add(join(REPO_ROOT, 'examples/http'), file);
-    const show = ['show', `${RELEASE_0_6}:examples/http/${file}`];
-    writeFileSync(join(home, file), execFileSync('git', show, { cwd: REPO_ROOT }));
-    return file;
-  };
-  if (kind.endsWith('python')) {
+  const addClient = (file: string): string => add(join(REPO_ROOT, 'examples/http'), file);
+  if (kind === 'python') {
     addClient('conclave.py');
     const program = join(home, add(__dirname, 'worker.py'));
     return (name) => ['/usr/bin/python3', program, name];

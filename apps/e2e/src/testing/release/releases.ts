@@ -1,12 +1,9 @@
-/** Shared setup of the tests that compare this build with released commits (`testdata/release`). */
+/** Shared setup of the tests that open the data of releases (`testdata/release`). */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Status } from '@conclave/base';
-import { METHODS_BY_PATH } from '@conclave/wire';
 import { TESTDATA_DIR } from '../paths.js';
 import { type TestProcess, httpGet, runApp, until } from '../process.js';
-import type { RawCallError, RawClient } from '../clients/raw-client.js';
 
 /** Detects a hang; a busy machine must not reach it. */
 export const TIMEOUT_MS = 200_000;
@@ -21,18 +18,6 @@ export function extractRelease(release: string, directory: string, ...cases: str
 
 export function readExpected<T>(caseDirectory: string): T {
   return JSON.parse(readFileSync(join(caseDirectory, 'expected.json'), 'utf8')) as T;
-}
-
-/** Returns the lines of a file in `8a0dfd4-surface`. */
-export function surfaceLines(name: string): string[] {
-  const file = join(TESTDATA, '8a0dfd4-surface', `${name}.txt`);
-  return readFileSync(file, 'utf8').trimEnd().split('\n');
-}
-
-/** Returns the lines of a surface file that `actual` lacks. Additions to a surface are allowed. */
-export function missingLines(name: string, actual: Iterable<string>): string[] {
-  const present = new Set(actual);
-  return surfaceLines(name).filter((line) => !present.has(line));
 }
 
 /** Returns the output of a command that must succeed. */
@@ -73,33 +58,4 @@ export async function waitUntilServing(
     return (await httpGet(`http://${endpoint}${path}`)).status === 200;
   };
   await until(`status 200 from ${endpoint}${path}`, isServing, TIMEOUT_MS);
-}
-
-/** Unary methods that can block until a lock is released. */
-const BLOCKING_METHODS = new Set(['/v3electionpb.Election/Campaign', '/v3lockpb.Lock/Lock']);
-/** Ends a call that an empty request would leave open. */
-const MALFORMED_MESSAGE = Uint8Array.of(0xff);
-
-/**
- * Sends an empty request and returns `message` or `status CODE`. For a method that can stay open, it
- * returns `stream` unless the method is unimplemented.
- */
-export async function probeMethod(client: RawClient, path: string): Promise<string> {
-  const method = METHODS_BY_PATH.get(path);
-  const isStream = method === undefined || method.clientStreaming || method.serverStreaming;
-  if (!isStream && !BLOCKING_METHODS.has(path)) {
-    return client.callBytes(path, new Uint8Array(0)).then(
-      () => 'message',
-      (error: RawCallError) => `status ${error.code}`,
-    );
-  }
-  const stream = client.streamBytes(path);
-  return new Promise((resolve) => {
-    stream.on('data', () => stream.cancel());
-    stream.on('error', () => undefined);
-    stream.on('status', ({ code }: { code: number }) =>
-      resolve(code === Status.UNIMPLEMENTED ? `status ${code}` : 'stream'),
-    );
-    stream.end(MALFORMED_MESSAGE);
-  });
 }

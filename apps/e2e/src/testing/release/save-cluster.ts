@@ -19,7 +19,7 @@ import { type MemberSlot, TestCluster, memberAddressFlags } from '../cluster/clu
 import { archived, metric } from '../cluster/continuous-backup.js';
 import { TESTDATA_DIR } from '../paths.js';
 import { freePorts } from '../ports.js';
-import { type ReversibleRelease, healthy, httpGet, runApp, startApp, until } from '../process.js';
+import { type Release, healthy, httpGet, runApp, startApp, until } from '../process.js';
 import {
   type OptionalParts,
   UserSession,
@@ -57,7 +57,7 @@ const directory = fs.mkdtempSync(join(tmpdir(), 'conclave-save-'));
 const copies = fs.mkdtempSync(join(tmpdir(), 'conclave-save-'));
 const at = (file: string): string => join(directory, file);
 const started: { stop(): Promise<unknown> }[] = [];
-let release = commit as ReversibleRelease;
+let release = commit as Release;
 let feature = 0;
 let endpoint = '';
 
@@ -251,7 +251,7 @@ async function main(): Promise<void> {
 
   await ctl(`compaction --physical ${before - 5}`);
 
-  release = (options['upgrade-to'] ?? release) as ReversibleRelease;
+  release = (options['upgrade-to'] ?? release) as Release;
   await restart(cluster);
   if (options.hold) {
     await ctl('upgrade hold');
