@@ -206,5 +206,7 @@ export function tokenClients(flags: DiscoveryFlags): TokenClient[] {
   const user = parseCredentials(flags.user);
   const { endpoints } = flags;
   const tls = readDialSecrets(flags, 'discovery-');
-  return [new V3TokenClient(flags.token, new Client({ endpoints, tls, user, roundsMax: 1 }))];
+  return [
+    new V3TokenClient(flags.token, new Client({ endpoints, tls, user, maxAttemptsPerEndpoint: 1 })),
+  ];
 }

@@ -68,8 +68,6 @@ export interface ClientOptions {
    * does not support this receives ordinary writes. Default: true, unless `channel` or `dial` is set.
    */
   readonly exactlyOnce?: boolean;
-  /** @deprecated Use `maxAttemptsPerEndpoint`. */
-  readonly roundsMax?: number;
   /** A prefix for all keys; see `Client.namespace()`. */
   readonly prefix?: Key;
   /** Closes the client when it aborts. */
@@ -103,7 +101,6 @@ const CLIENT_OPTIONS = [
   'pingIntervalMs',
   'maxAttemptsPerEndpoint',
   'exactlyOnce',
-  'roundsMax',
   'signal',
   'metadata',
   'logger',
@@ -356,7 +353,7 @@ function createCaller(options: ClientOptions, space: KeySpace): Caller {
   const { user, token, metadata } = options;
   const settings: CallerSettings = {
     timeoutMs: options.timeoutMs ?? TIMEOUT_MS,
-    maxAttemptsPerEndpoint: options.maxAttemptsPerEndpoint ?? options.roundsMax ?? Infinity,
+    maxAttemptsPerEndpoint: options.maxAttemptsPerEndpoint ?? Infinity,
     exactlyOnce: options.exactlyOnce ?? (options.channel ?? options.dial) === undefined,
     metadata:
       metadata == null

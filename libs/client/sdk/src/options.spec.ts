@@ -262,10 +262,10 @@ test('a lease that was not awaited is named in the error', async () => {
   await expect(client.kv.put('a', '', { lease })).rejects.toThrow('got a promise; await it first');
 });
 
-test.each(['maxAttemptsPerEndpoint', 'roundsMax'])('%s limits retries', async (name) => {
+test('maxAttemptsPerEndpoint limits retries', async () => {
   const endpoints = new ScriptedEndpoints();
   endpoints.reply = () => ({ end: Status.UNAVAILABLE, origin: 'lost' });
-  const limited = new Client({ endpoints: 'a:1', dial: endpoints.dial, [name]: 2 });
+  const limited = new Client({ endpoints: 'a:1', dial: endpoints.dial, maxAttemptsPerEndpoint: 2 });
   await expect(limited.kv.get('a')).rejects.toMatchObject({ code: 'unavailable' });
   expect(endpoints.calls).toHaveLength(2);
   expect(warnings).toEqual([]);
