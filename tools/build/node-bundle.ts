@@ -150,7 +150,6 @@ export async function bundleForNode(
     define: {
       CONCLAVE_BUILD_COMMIT: JSON.stringify(COMMIT),
       CONCLAVE_FAILPOINTS: String(variant.failpoints),
-      CONCLAVE_FEATURE_MAX: 'null',
       CONCLAVE_TELEMETRY: String(variant.telemetry),
     },
     external: [...Object.keys(dependencies), 'bufferutil', 'utf-8-validate'],

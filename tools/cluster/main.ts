@@ -19,8 +19,6 @@ import { ROOT, formatJson, readJson, writeAtomically } from '../workspace/files.
 interface Server {
   readonly name: string;
   readonly clientPort: number;
-  /** A gateway's port up to release 0.4.0, on which it also listens. */
-  readonly formerPort?: number;
   /** Absent for a gateway. */
   readonly peerPort?: number;
   /** Absent while the process is down. */
@@ -62,7 +60,6 @@ const members: Server[] = Array.from({ length: options.members }, (_, i) => ({
 const gateways: Server[] = Array.from({ length: options.gateways }, (_, i) => ({
   name: `g${i + 1}`,
   clientPort: basePort + 10 * i,
-  ...(i > 0 && { formerPort: basePort + i }),
 }));
 const servers = [...members, ...gateways];
 let isStopping = false;
@@ -181,8 +178,8 @@ function isRunning(pid: number): boolean {
 
 /** A process whose port is in use would be restarted forever, so fail early. */
 async function checkPortsAreFree(): Promise<void> {
-  for (const port of servers.flatMap(({ clientPort, formerPort, peerPort }) =>
-    [clientPort, formerPort ?? [], peerPort ?? []].flat(),
+  for (const port of servers.flatMap(({ clientPort, peerPort }) =>
+    [clientPort, peerPort ?? []].flat(),
   )) {
     const probe = net.createServer().listen(port, '127.0.0.1');
     await once(probe, 'listening').catch(() =>
@@ -209,9 +206,8 @@ function tlsFlags(kind: 'member' | 'gateway'): string[] {
   return tls ? [...files, '--client-cert-auth', ...(kind === 'member' ? peers : [])] : [];
 }
 
-function commandOf({ name, clientPort, formerPort, peerPort }: Server): string[] {
-  const clientUrls = [clientPort, formerPort ?? []].flat().map(url);
-  const shared = ['--name', name, '--listen-client-urls', clientUrls.join()];
+function commandOf({ name, clientPort, peerPort }: Server): string[] {
+  const shared = ['--name', name, '--listen-client-urls', url(clientPort)];
   if (peerPort === undefined) {
     const endpoints = `--endpoints=${members.map((member) => url(member.peerPort)).join()}`;
     return [

@@ -47,19 +47,13 @@ export const ADVICE: Readonly<Record<string, string>> = {
     'A new voter could not receive the data, and the cluster would lose its quorum. Run `conclavectl recover restore`.',
   'catching-up':
     'A gateway reaches only members that [are not ready](security.md#members-that-are-catching-up). Retry, and run `conclavectl doctor` if the error persists.',
-  'upgrade-incomplete':
-    'Upgrade all members, including learners; the cluster then enables the feature automatically.',
-  'upgrade-not-finalized':
-    'Finalize the upgrade once you no longer need to [downgrade](../guides/operators/upgrade.md#downgrade).',
   'upgrade-finalized':
-    'Hold an upgrade after the first member runs a release with a higher feature number. You can downgrade to any release that supports the current number. For an earlier one, see [Downgrade after finalization](../guides/operators/upgrade.md#downgrade-after-finalization).',
+    'Hold an upgrade after the first member runs a release with a higher feature number. See [Downgrade](../guides/operators/upgrade.md#downgrade).',
   'downgrade-unsupported': 'See [Downgrade](../guides/operators/upgrade.md#downgrade).',
   'session-unknown':
     "A gateway's write deduplication session expired, and this attempt was not applied. The gateway handles this error itself.",
   'sequence-too-low':
     'The `SEQUENCE` of a write ID is below a `LOWEST` that was sent earlier. This attempt was not applied, but an earlier one may have been.',
-  'write-id-unsupported':
-    'The write was not applied. Finish and finalize the upgrade, or send the write without an ID.',
   'write-id-expired':
     'This attempt was not applied, but an earlier one with this ID may have been. If there was none, create a new ID with the time in the message.',
   'write-id-reused': 'This request was not applied. Create a new ID for each write.',

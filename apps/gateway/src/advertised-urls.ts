@@ -11,7 +11,7 @@ import { ClusterService, MemberListResponse } from '@conclave/wire';
 /** Stands for the URL that the client has connected to. */
 export const AUTO = 'auto';
 
-/** The user agent of the SDK and `conclavectl` in every release. The WebSocket API reports no client. */
+/** The user agent of the SDK and `conclavectl`. The WebSocket API reports no client. */
 const OWN_AGENT = 'conclave';
 /** An authority without a port is usually the name of a proxy's upstream group, which is not an address. */
 const HOST_AND_PORT = /^https?:\/\/(\[[\da-f:.]+\]|[\w.-]+):\d{1,5}$/i;

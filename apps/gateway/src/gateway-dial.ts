@@ -7,12 +7,10 @@ import { MuxClient, type MuxClientEvents } from '@conclave/call-mux';
 import {
   Dialer,
   type FrameSocket,
-  LEGACY_UNARY_FEATURE,
   LINK_CALLS_PORTS,
   type LinkOptions,
   type LinkPorts,
   COMMIT_HEADER,
-  LinkVersion,
   PeerAddresses,
   RELEASE_HEADER,
   Notice,
@@ -33,7 +31,8 @@ export interface GatewayDialPorts extends LinkPorts {
 /** `name` identifies the gateway in the members' logs and reports. */
 export function gatewayDial(options: LinkOptions, ports: GatewayDialPorts, name: string): Dial {
   const { payloadBytesMax } = options;
-  const feature = LEGACY_UNARY_FEATURE;
+  // A gateway applies no log entries.
+  const feature = 0;
   // Lets the console recognize one gateway in the reports of several members.
   const incarnation = randomBytes(8).readBigUInt64BE() | 1n;
   const ids = { from: 0n, to: 0n, incarnation, session: 0n };
@@ -70,8 +69,7 @@ export function gatewayDial(options: LinkOptions, ports: GatewayDialPorts, name:
         const notifyOverload = notifier(client, Notice.OVERLOAD);
         const notifyMemory = notifier(client, Notice.MEMORY);
         const notifyCertificates = notifier(client, Notice.CERTIFICATES);
-        if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) client.allowUnary();
-        if (socket.linkVersion >= LinkVersion.AUTH_STATE) client.allowLargeRequests();
+        client.useLinkFrames();
         client.needsClientAddresses = socket.needsClientAddresses;
         link.up(client);
         return client;

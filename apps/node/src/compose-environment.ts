@@ -23,7 +23,7 @@ export function composeEnvironment(args: readonly string[], given: Environment):
   const env = Object.fromEntries(Object.entries(given).filter(([name]) => !FOREIGN.test(name)));
   const stack = given['STACK_DIR'];
   if (stack === undefined) return env;
-  // The file passes these for an image of release 0.3.0, whatever else the operator has set.
+  // The previous release's Compose file passes these, whatever else the operator has set.
   for (const [name, value] of Object.entries(FEED_DEFAULTS)) {
     if (env[`ETCD_${name}`] === value) delete env[`ETCD_${name}`];
   }

@@ -10,7 +10,6 @@ import {
   versionText,
 } from '@conclave/process';
 import { describePlan } from '@conclave/recovery';
-import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { loadZstd } from '@conclave/storage';
 import { NODE_CATALOGUE } from '@conclave/telemetry';
 import { type NodeConfig, type NodeHooks, planStart, startContext, usage } from '@conclave/node';
@@ -27,11 +26,6 @@ import {
 } from './features.js';
 import { loadInImage } from './image-layout.js';
 
-/**
- * Set by the bundler to imitate an older build in tests: the highest supported feature number, or
- * null.
- */
-declare const CONCLAVE_FEATURE_MAX: number | null;
 /**
  * Set by the bundler. If it is false, metrics and traces are disabled so that their cost can be
  * measured.
@@ -88,7 +82,6 @@ async function start(
     fatal: (message) => lifecycle.fatal(message),
     removed: (ms) => removed(lifecycle, ms),
     failpoints,
-    featureSupported: CONCLAVE_FEATURE_MAX ?? FEATURE_SUPPORTED,
   };
   return config.dryRun
     ? dryRun(config, lifecycle, hooks)

@@ -61,14 +61,6 @@ export const FAILOVER_UNIT: Mutant[] = [
     replace: '',
   },
   {
-    id: '298',
-    what: 'proposals are repeated while a member runs an earlier release',
-    ...TESTED,
-    file: `${REPLICA}/proposals/proposer.ts`,
-    find: 'machine.feature >= Feature.FAILOVER',
-    replace: 'true',
-  },
-  {
     id: '299',
     what: 'a proposal is repeated although it was made in the new term',
     ...TESTED,

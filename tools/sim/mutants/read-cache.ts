@@ -38,7 +38,7 @@ const drawWithAuth = {
   override: {
     ...draw.override,
     changesRights: true,
-    mixesBuilds: false,
+    sendsRows: false,
     movesLeader: false,
     workers: 1,
     work: { ...draw.override.work, thinkMs: 100 },

@@ -12,8 +12,8 @@ export const UPGRADE: Mutant[] = [
     limit: 10,
     draw,
     file,
-    find: 'return isDue ? common :',
-    replace: 'return true ? common :',
+    find: 'return this.remainingMs === 0 &&',
+    replace: 'return this.isPending ||',
   },
   {
     id: '221',

@@ -120,22 +120,19 @@ async function cutUnderLoad(indexes: readonly number[]): Promise<void> {
 }
 
 /** Returns false if the rename ended before that flush. The power is then cut after the rename. */
-async function cutFinalization(flush: number): Promise<boolean> {
+async function cutRaise(flush: number): Promise<boolean> {
   await member(0).process.stop();
   await disks.shell(`cd 0; rm -r data; tar -xJf '${SAVED}'; mv 1 data; sync -f .`);
   acknowledged.clear();
-  await start([0]);
-  for (let i = 0; i < 3; i++) await put(0, 600_000);
   expect(isRenamed()).toBe(false);
-  const finalize = () => runApp('cli', ['--endpoints', member(0).clientUrl, 'upgrade', 'finalize']);
-  await disks.cut([0], flush);
-  await finalize();
-  await until('the cut or the rename', () => isRenamed() || disks.isOff(0));
+  if (await tryStart(flush))
+    await until('the cut or the rename', () => isRenamed() || disks.isOff(0));
   const isInterrupted = !isRenamed();
   await disks.cut([0]);
   await reboot([0]);
-  expect({ flush, lost: await lostWrites(0) }).toEqual({ flush, lost: [] });
-  await finalize();
+  const { kvs } = await clients[0]!.range({ key: encodeUtf8('a'), rangeEnd: encodeUtf8('z') });
+  const keys = kvs.map(({ key }) => decodeUtf8(key));
+  expect({ flush, keys }).toEqual({ flush, keys: ['flushed', 'logged'] });
   await until('the rename', isRenamed);
   expect(fs.readdirSync(inMember('raft')).join()).not.toContain('.log');
   return isInterrupted;
@@ -255,11 +252,11 @@ async function cutContinue(lost: string, flush: number): Promise<boolean> {
     );
 
     test(
-      'cuts during the rename of the WAL files lose no write',
+      'cuts during the raise of older data and the rename of its WAL files lose no write',
       async () => {
         await startCluster(1);
         const stepMax = Math.ceil(EXHAUSTIVE_CUTS / CUTS);
-        for (let flush = 1; await cutFinalization(flush);) flush += 1 + random.below(stepMax);
+        for (let flush = 1; await cutRaise(flush);) flush += 1 + random.below(stepMax);
       },
       TIMEOUT_MS,
     );

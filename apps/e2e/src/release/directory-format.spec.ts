@@ -46,7 +46,6 @@ function deleteLogs(pattern: RegExp): void {
 
 test('version 1 is converted, and then needs nothing that is named like a log', async () => {
   await open('1');
-  await runApp('cli', ['--endpoints', clientUrl, 'upgrade', 'finalize']);
   await until('the conversion', () => fs.existsSync(at('raft')));
   await member?.stop('SIGKILL');
   deleteLogs(/log/i);

@@ -12,6 +12,7 @@ import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { archived } from '../testing/cluster/continuous-backup.js';
 import { freePorts } from '../testing/ports.js';
 import { httpGet, startApp, until } from '../testing/process.js';
+import { CURRENT_FEATURE } from '../testing/release/features.js';
 import { UserSession, base64, listKeys } from '../testing/release/observed-state.js';
 import {
   TIMEOUT_MS,
@@ -92,7 +93,11 @@ describe.each([
     const cluster = await TestCluster.start({
       members: saved.members.length,
       failover: true,
-      flags: ['--enable-v2', ...archiveFlags(directory, '--backup-url')],
+      flags: [
+        '--enable-v2',
+        ...archiveFlags(directory, '--backup-url'),
+        ...(saved.isHeld ? [`--finalize-upgrade=${CURRENT_FEATURE}`] : []),
+      ],
       before: async ({ members }) => {
         for (const [i, member] of members.entries())
           Object.assign(member, saved.members[i], { dataDir: at(member.name) });

@@ -65,8 +65,6 @@ test('starts a cluster, restarts failed processes, lists their addresses, and st
     }
     const [base = 0, second] = first.gateways.map(({ url }) => Number(new URL(url).port));
     expect(second).toBe(base + 10);
-    // Scripts for earlier releases use this port.
-    expect((await httpGet(`http://127.0.0.1:${base + 1}/health`)).status).toBe(200);
     expect(command.output).not.toContain('grpc+http');
     expect(readFileSync(join(data, 'startup.log'), 'utf8')).toContain('grpc+http');
     const gateway = (first.gateways[0] as Listed).url.replace('http://', '');

@@ -88,7 +88,7 @@ export const MEMBER_STATES: Readonly<Record<string, (stage: Stage) => Situation>
     withholdEntries(cluster, member);
     const callers = secure(cluster);
     revoke(cluster);
-    links.isEarlierGateway = true;
+    links.hidesAuthState = true;
     links.link(member);
     expect([member.running.leaderId > 0n, member.running.machine.auth.enabled]).toEqual([
       true,
@@ -100,7 +100,7 @@ export const MEMBER_STATES: Readonly<Record<string, (stage: Stage) => Situation>
   'catching up after it missed the enabling of authentication'(stage) {
     const { cluster, links, member } = stage;
     const callers = missAuthentication(stage, () => withholdEntries(cluster, member));
-    links.isEarlierGateway = true;
+    links.hidesAuthState = true;
     links.link(member);
     return { member, callers, lastsMs: 4_000 };
   },

@@ -23,8 +23,8 @@ interface GatewayLink {
 export class MemoryLinks {
   readonly gateway: GatewayCore;
   cacheHits = 0;
-  /** If set, the gateway gets the reports of link version 7, as an earlier release does. */
-  isEarlierGateway = false;
+  /** If set, reports omit the state of authentication, so that only the member's own checks apply. */
+  hidesAuthState = false;
   readonly #cluster: ApiCluster;
   readonly #loop = new FakeEventLoop();
   readonly #dials = new Map<string, DialOwner>();
@@ -71,15 +71,13 @@ export class MemoryLinks {
     const [client, server] = this.#connect(side.handler, owner);
     owner.up(client);
     const report = (): MembersFrame =>
-      this.isEarlierGateway
-        ? { ...side.members(), isAuthEnabled: undefined, priorities: undefined }
-        : side.members();
+      this.hidesAuthState ? { ...side.members(), isAuthEnabled: undefined } : side.members();
     this.#links.set(member, { server, report });
   }
 
   /** Lets the linked members stream large responses. */
   allowStreaming(): void {
-    for (const { server } of this.#links.values()) server.allowLengths();
+    for (const { server } of this.#links.values()) server.useLinkFrames();
   }
 
   unlink(member: MiniMember): void {

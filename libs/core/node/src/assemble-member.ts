@@ -16,7 +16,7 @@ import { timelineSummaryOf } from '@conclave/statemachine';
 import { memberId } from '@conclave/storage';
 import { PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES } from '@conclave/telemetry';
-import { surveyMembers, withSurveyRoute } from './auth/member-survey.js';
+import { runsUnsupportedRelease, surveyMembers, withSurveyRoute } from './auth/member-survey.js';
 import { CertificateGauges } from './monitoring/certificate-gauges.js';
 import { Gauges } from './monitoring/gauges.js';
 import { LostAddressCheck } from './monitoring/lost-address-check.js';
@@ -64,6 +64,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
           isIdle: (): boolean => member.replica.isIdle(),
           fallbackHost: config.peerFallbackHost,
           settings: config,
+          runsUnsupportedRelease: (id: bigint) => runsUnsupportedRelease(context, id),
           revocations: () => context.revocations.update(opened.machine.revocations),
         };
         return (network = new LinkNetwork({ ...ports, ...own, needsClientAddresses }, side));

@@ -20,8 +20,6 @@ export interface NodeHooks {
   readonly removed: (delayMs: number) => void;
   /** Null unless this is a build with failpoints. */
   readonly failpoints: FailpointHooks | null;
-  /** The highest feature number that this build supports. */
-  readonly featureSupported: number;
 }
 
 /** What the start-up needs. */

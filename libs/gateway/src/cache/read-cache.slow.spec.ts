@@ -395,15 +395,6 @@ describe('with authentication enabled', () => {
     });
     expect(counts).toEqual([1, 1, 2, 3]);
   });
-
-  test('is bypassed if the leader is of a release that does not authorize readers', () => {
-    const fixture = secured();
-    fixture.store.authorizesReaders = false;
-    const sent = fixture.sent(() => {
-      for (let i = 0; i < 10; i++) expect(read(fixture, ['a', ANN]).values).toEqual(['1']);
-    });
-    expect(sent).toEqual([10, 1]);
-  });
 });
 
 test('serves gets that arrive as opened calls, with their own metadata and deadlines', () => {
@@ -422,16 +413,6 @@ test('serves gets that arrive as opened calls, with their own metadata and deadl
     expect(counts).toEqual([[1], [1], [1]]);
   });
   expect(sent).toEqual([0, 1]);
-});
-
-test('sends only one validation per link to a release that does not implement it', () => {
-  const fixture = new CacheFixture();
-  fixture.store.put('a', '1');
-  fixture.store.supportsValidation = false;
-  const sent = fixture.sent(() => {
-    for (let i = 0; i < 500; i++) expect(fixture.get('a')).toBe('1');
-  });
-  expect(sent).toEqual([500, 1]);
 });
 
 test('completes gets in time if the leader is disconnected or silent', () => {

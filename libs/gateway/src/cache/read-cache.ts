@@ -25,8 +25,6 @@ import {
   EMPTY_METADATA,
   ResponseCache,
   type Revision,
-  Status,
-  type StatusCode,
   type UnaryClientCall,
 } from '@conclave/base';
 import {
@@ -80,8 +78,6 @@ export class ReadCache {
   #validAt: Revision = NONE;
   readonly #inFlight = new Set<CacheValidation>();
   #newest: CacheValidation | null = null;
-  /** Links to members of a release that does not implement `Changes/Since`. */
-  readonly #unsupported = new WeakSet<LinkEntry>();
   /** According to the last response. It only determines whether requests include credentials. */
   #isAuthEnabled = false;
   #lastBatchSize = 0;
@@ -155,8 +151,7 @@ export class ReadCache {
     }
   }
 
-  failed(validation: CacheValidation, code: StatusCode): void {
-    if (code === Status.UNIMPLEMENTED) this.#unsupported.add(validation.leader);
+  failed(validation: CacheValidation): void {
     this.#abandon(validation);
   }
 
@@ -170,7 +165,7 @@ export class ReadCache {
     }
     this.#floor.record(validation.leader, revision);
     this.#isAuthEnabled = response.authVersion > 0;
-    // Neither is set during an import, or by release 8a0dfd4 while authentication is enabled.
+    // Neither is set during an import.
     if (!response.isOpen && !this.#isAuthEnabled) this.#suspend();
     else if (!response.isComplete) this.clear();
     else return this.#serve(validation, result);
@@ -249,7 +244,7 @@ export class ReadCache {
   }
 
   #send(validation: CacheValidation): boolean {
-    if (!this.#unsupported.has(validation.leader) && validation.send(this.#validAt)) return true;
+    if (validation.send(this.#validAt)) return true;
     this.#suspend();
     return false;
   }
@@ -354,12 +349,12 @@ class CacheValidation implements UnaryClientCall {
 
   onResponse(message: Uint8Array | ChunkedMessage): void {
     const result = parseResult(message instanceof ChunkedMessage ? message.join() : message);
-    if (result === null) this.#owner.failed(this, Status.INTERNAL);
+    if (result === null) this.#owner.failed(this);
     else this.#owner.validated(this, result);
   }
 
-  onError(code: StatusCode): void {
-    this.#owner.failed(this, code);
+  onError(): void {
+    this.#owner.failed(this);
   }
 }
 

@@ -18,13 +18,11 @@ import {
   type Metadata,
   type NumberMap,
   SEQUENCE_BELOW_MARK,
-  SESSION_MALFORMED,
   SESSION_UNKNOWN,
   Status,
   type StatusCode,
   TraceMetadata,
   type TraceSpan,
-  WRITE_ID_UNSUPPORTED,
   type WriteSequence,
   hexId,
   type Timer,
@@ -347,15 +345,10 @@ export abstract class RetryingCall
     else this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
   }
 
-  /**
-   * Ends the call with a member's status. Only a member of an earlier release finds a session malformed.
-   */
   #finishWithMemberStatus(code: StatusCode, message: string): void {
     if (this.#outcomeUnknown && this.isSessionWrite && leavesOutcomeOpen(code, message)) {
       this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT);
-    } else if (message === SESSION_MALFORMED)
-      this.finish(Status.UNIMPLEMENTED, WRITE_ID_UNSUPPORTED);
-    else this.finish(code, message);
+    } else this.finish(code, message);
   }
 
   #mayHaveHappened(code: StatusCode, origin: EndOrigin): boolean {

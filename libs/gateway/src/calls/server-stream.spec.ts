@@ -24,8 +24,8 @@ class Streaming implements MemberService {
   readonly requests: RangeRequest[] = [];
   /** For each attempt, the number of messages after which its member is lost. */
   losses: number[] = [];
-  /** Simulates an older release, which does not report the read revision. */
-  isOlder = false;
+  /** Simulates a member that does not report the read revision. */
+  omitsRevision = false;
   lose: (member: FakeMember) => void = () => undefined;
 
   open(member: FakeMember, call: MemberCall): void {
@@ -50,7 +50,8 @@ class Streaming implements MemberService {
         count: all.length,
       };
       const rangeResponse = RangeResponse.create({ kvs, ...(isLast ? final : {}) });
-      const reportsRevision = at === 0 && !isLast && !this.isOlder && call.metadata.has(RESUMABLE);
+      const reportsRevision =
+        at === 0 && !isLast && !this.omitsRevision && call.metadata.has(RESUMABLE);
       call.send(
         RangeStreamResponse.encode({ rangeResponse, readRevision: reportsRevision ? REVISION : 0 }),
       );
@@ -118,7 +119,7 @@ test('succeeds if the member is lost after the last message', () => {
 
 test('fails if the lost member did not report the read revision', () => {
   const store = new Streaming();
-  store.isOlder = true;
+  store.omitsRevision = true;
   store.losses = [1];
   expect(stream(store)).toMatchObject({ end: { code: Status.UNAVAILABLE }, keys: 'ab' });
 });

@@ -69,7 +69,7 @@ export class RoutedUnaryCall extends RetryingCall implements UnaryServerCall, Re
     const stream = this.#stream;
     this.#stream = null;
     if (this.#relay?.isStarted === true) {
-      // A released member sends the repeated response as one message.
+      // The member may send the repeated response as one message.
       const bytes = response instanceof ChunkedMessage ? response.join() : response;
       this.context.timers.clear(this);
       return this.#relay.receiveFrom(stream?.flow ?? null, bytes, stream?.length ?? bytes.length);

@@ -26,9 +26,6 @@ export interface HeldResponse {
 export class StoreModel implements MemberService {
   revision = 1;
   isOpen = true;
-  supportsValidation = true;
-  /** False for release 8a0dfd4, which ignores the readers in a validation request. */
-  authorizesReaders = true;
   authVersion = 1;
   /** The keys that each valid credential, written as `name=value`, may read. */
   readonly readableKeys = new Map<string, string[]>();
@@ -91,9 +88,8 @@ export class StoreModel implements MemberService {
     return RangeResponse.encode({ header: this.#header, kvs, more: false, count: kvs.length });
   }
 
-  #since(request: Uint8Array): Uint8Array | null {
+  #since(request: Uint8Array): Uint8Array {
     this.validations++;
-    if (!this.supportsValidation) return null;
     const { revision, readers } = ChangesSinceRequest.decode(request);
     const changed = this.changes.filter((change) => change.revision > revision);
     const keys = new Int32Array(changed.map(({ key }) => keyHash(encodeUtf8(key))));
@@ -101,9 +97,9 @@ export class StoreModel implements MemberService {
       ChangesSinceResponse.create({
         header: this.#header,
         isOpen: this.isOpen,
-        isComplete: (this.isOpen || this.authorizesReaders) && revision >= this.floor,
+        isComplete: revision >= this.floor,
         keys: new Uint8Array(keys.buffer),
-        ...(this.isOpen || !this.authorizesReaders ? {} : this.#authorize(readers)),
+        ...(this.isOpen ? {} : this.#authorize(readers)),
       }),
     );
   }

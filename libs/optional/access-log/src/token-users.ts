@@ -50,7 +50,7 @@ const THIS_PROCESS = peerAt('edge');
 
 /**
  * A gateway learns users from the logins that it forwards. For any other token, it calls Insight.Report
- * with that token, because every release that has authentication returns the caller's name there. A token
+ * with that token, which returns the caller's name. A token
  * never changes its user, so the result stays correct.
  */
 export class GatewayTokenUsers implements TokenUsers {

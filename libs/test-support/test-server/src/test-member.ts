@@ -72,7 +72,7 @@ export class TestMember {
     loop.start();
     const { replica } = member;
     // A new cluster enables its features in a periodic task, which the clock's steps bring forward.
-    while (!replica.published || replica.machine.feature < replica.machine.featureSupported) {
+    while (!replica.published) {
       await nextIteration();
       clock.jump(STARTUP_STEP_MS);
     }

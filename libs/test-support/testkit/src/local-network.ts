@@ -6,6 +6,7 @@
 import type { CallHandler, Channel, Scheduler } from '@conclave/base';
 import type { PeerNetwork, PeerNetworkEvents } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
+import { FEATURE_MIN } from '@conclave/statemachine';
 import { type RaftMessage, decodeRaftFrame, encodeRaftFrames } from '@conclave/wire';
 
 /** A snapshot stream between two members. */
@@ -94,7 +95,7 @@ export class LocalNetwork {
       },
     };
     this.#streams.add(stream);
-    later(() => events.opened(true));
+    later(() => events.opened());
     return {
       send: (borrowed) => {
         const isChunk = borrowed.type === 'snapshot-chunk';
@@ -173,6 +174,8 @@ export class LocalEnd implements PeerNetwork {
     for (const id of this.urls.keys()) {
       const isUp = this.#network.isConnected(this.#id, id);
       if (isUp === this.#connected.has(id)) continue;
+      const peer = this.#network.at(this.#id, id)?.side.identity();
+      if (peer && isUp) this.side.releaseSeen(id, peer.feature < FEATURE_MIN);
       if (isUp) this.#connected.add(id);
       else this.#connected.delete(id);
       this.side.connected(id, isUp);

@@ -21,6 +21,8 @@ import type { CrashFate } from './memory-log-disk.js';
 import { MemoryIncomingFiles, checkpointOf } from './memory-state-files.js';
 
 export class MemoryDataDirectory implements DataDirectory {
+  /** Without them, a checkpoint fails. */
+  hasHardLinks = true;
   readonly #scheduler: Scheduler;
   readonly #engines = new Map<number, MemoryEngine>();
   readonly #incoming = new Map<number, MemoryIncomingFiles>();
@@ -128,6 +130,8 @@ export class MemoryDataDirectory implements DataDirectory {
     assert(engine instanceof MemoryEngine, 'the engine is in memory');
     this.#later((failure) => {
       if (failure !== null) return done(failure, null);
+      if (!this.hasHardLinks)
+        return done({ code: 'EPERM', message: 'hard links are not supported' }, null);
       this.#checkpoints++;
       const rows = engine.dump();
       const later = this.#later.bind(this);

@@ -26,6 +26,7 @@ export class MemoryHome implements MemberDirectory {
   logDisk: MemoryLogDisk;
   states: MemoryDataDirectory;
   peerFiles: MemoryBlobStore;
+  hasHardLinks = true;
 
   constructor(ports: HomePorts) {
     this.#ports = ports;
@@ -67,6 +68,7 @@ export class MemoryHome implements MemberDirectory {
   }
 
   checkpoint(...parts: Parameters<DataDirectory['checkpoint']>): void {
+    this.states.hasHardLinks = this.hasHardLinks;
     this.states.checkpoint(...parts);
   }
 

@@ -26,6 +26,8 @@ export const START_FLAGS: Omit<StartFlags, keyof BootstrapFlags> = {
   backupUrl: '',
   restore: null,
   feature: FEATURE_SUPPORTED,
+  finalizesManually: false,
+  approvedFeature: 0,
 };
 
 /** The ports of a machine that has no backup and no discovery, and reaches no peer. */

@@ -20,7 +20,6 @@ import {
   withArchive,
   writeArchivedSnapshot,
 } from '@conclave/backup/restore';
-import { lostHoldWarning } from '@conclave/statemachine';
 import { type CommandRunner, type Outputs, withFormats } from '../../shared/command.js';
 import { settingOf } from '../../shared/connection/connection-settings.js';
 import { readArchiveSource, readReplayTarget } from '../../shared/flags/archive-flags.js';
@@ -119,7 +118,7 @@ async function restoreMember(
   // The archive can grow between the restores of several members, whose states must be equal.
   const highest = options.initialCluster.length === 1 ? await highestRevision(archive) : 0;
   const restored = { ...options, highestRevision: highest };
-  const { member, point, feature } = await ArchiveState.restore(archive, plan, (state) =>
+  const { member, point } = await ArchiveState.restore(archive, plan, (state) =>
     createRestoredMember(restored, () => Promise.resolve(state), progressBar('restoring', err)),
   );
   const lines = newMemberLines('restored', member, options);
@@ -127,8 +126,6 @@ async function restoreMember(
   if (member.ownerWarning !== undefined) err.line(member.ownerWarning);
   const warning = reusedRevisionsWarning(member, options);
   if (warning !== null) err.line(warning);
-  const lostHold = lostHoldWarning(feature);
-  if (lostHold !== null) err.line(`Warning: ${lostHold}`);
 }
 
 async function restoreSnapshot(

@@ -164,24 +164,6 @@ test('a peer URL is derived only from the default client port', () => {
   expect(endpoints.flatMap(defaultPeerUrl)).toEqual(['https://a:2380']);
 });
 
-test.each([
-  [undefined, true],
-  [10, true],
-  [11, false],
-  [13, false],
-])('with the feature number %s, the plan mentions finalization: %s', (feature, expected) => {
-  const survey = {
-    copies: [{ ...copyOf(1), clusterFeature: feature }],
-    uncompared: [],
-    unreadable: [],
-    notes: [],
-  };
-  const plan = planRecovery(survey, false, false) as RecoveryPlan;
-  const text = formatRecoveryPlan(plan, deployment('systemd'));
-  expect(text).toContain('recover continue');
-  expect(text.includes('--revision-gap finalize')).toBe(expected);
-});
-
 test('a restart first cancels the recoveries that are prepared', () => {
   const copies = [1, 2, 3].map((n): MemberCopy => ({
     ...copyOf(n),

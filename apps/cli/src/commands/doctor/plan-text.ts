@@ -17,9 +17,6 @@ export interface StepText {
 
 type StepOf<T> = Extract<RecoveryStep, { readonly type: T }>;
 
-const FINALIZE_ADVICE =
-  ' If an upgrade is not finalized, add --revision-gap finalize, or new writes can get the revisions of lost ones.';
-
 const stepText = (text: string, ...commands: (string | null)[]): StepText => ({
   text,
   commands: commands.filter((command) => command !== null),
@@ -74,7 +71,7 @@ export function describeStep(step: RecoveryStep, service: ServiceCommands): Step
       );
     case 'force':
       return stepText(
-        `Prepare ${nameOf(step.member)} to continue alone. If the copy is not in its data directory, put it there first.${step.supportsRevisionGap ? '' : FINALIZE_ADVICE}`,
+        `Prepare ${nameOf(step.member)} to continue alone. If the copy is not in its data directory, put it there first.`,
         service.recover(sourceOf(step.member), `continue${acceptFlag(step, service)}`),
       );
     case 'start-forced':

@@ -19,15 +19,7 @@ import {
   encodeRecoveryRequest,
   memberListConflict,
 } from '@conclave/recovery';
-import {
-  Feature,
-  GAP_MODES,
-  type GapMode,
-  REUSED_REVISIONS_WARNING,
-  UNFINALIZED_ADVICE,
-  lostHoldWarning,
-  revisionBound,
-} from '@conclave/statemachine';
+import { GAP_MODES, type GapMode, revisionBound } from '@conclave/statemachine';
 import { RequestFiles } from '@conclave/storage';
 import type { CommandCall, CommandRunner } from '../../shared/command.js';
 import type { CliFlag } from '../../shared/flags/flag-table.js';
@@ -266,11 +258,10 @@ class Recovery {
     if (this.#unaccepted(early).some(({ isNeedless }) => isNeedless))
       return this.#review(early, '') ?? 0;
     const file = path.join(scratch, 'staged.backup');
-    const { point, fingerprint, highestRevision, selection, feature } = await interruptible(
-      (signal) =>
-        withinContainerMemory(this.#call, EXIT_ERROR, () =>
-          stageBackup(source, file, this.#call.err, signal),
-        ),
+    const { point, fingerprint, highestRevision, selection } = await interruptible((signal) =>
+      withinContainerMemory(this.#call, EXIT_ERROR, () =>
+        stageBackup(source, file, this.#call.err, signal),
+      ),
     );
     const gap = revisionGap === 'on' ? '' : `, --revision-gap ${revisionGap}`;
     const label = `the backup of revision ${point.revision} (${fingerprint}${gap})`;
@@ -283,10 +274,6 @@ class Recovery {
     });
     const names = this.#found.configured.map(({ name }) => name || 'an unnamed member').join(', ');
     const effect = `${this.#found.own === 'empty' ? '' : 'moves its data aside and '}restores ${label}${point.time && `, from ${point.time}`}`;
-    if (feature < Feature.REVISION_GAP && revisionGap === 'on')
-      this.#call.out.print(`warning: ${REUSED_REVISIONS_WARNING}; ${UNFINALIZED_ADVICE}`);
-    const lostHold = lostHoldWarning(feature);
-    if (lostHold !== null) this.#call.out.print(`warning: ${lostHold}`);
     this.#warnAboutMembers(point.members ?? []);
     const code = this.#review(assessment, effect);
     if (code !== null) return code;

@@ -15,7 +15,6 @@ import {
 import { openBackupFile } from '@conclave/migration';
 import { readSnapshotStatus } from '@conclave/migration/offline';
 import type { ArchiveCopy } from '@conclave/recovery';
-import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { replaceBackupChecksum } from '@conclave/storage';
 import { readArchiveSource, readReplayTarget } from '../../shared/flags/archive-flags.js';
 import type { Flags } from '../../shared/flags/parse-flags.js';
@@ -42,8 +41,6 @@ export interface StagedBackup {
   readonly point: ArchiveCopy;
   /** Distinguishes the states that have one revision. */
   readonly fingerprint: string;
-  /** The feature number with which the restored cluster starts. */
-  readonly feature: number;
   /** The highest revision on any timeline of a continuous backup, or 0. */
   readonly highestRevision: number;
   /** The arguments that select this point on another member. */
@@ -174,7 +171,7 @@ export function selectionOf(target: RestoreTarget, timeline: number): string | n
 async function describeBackup(
   file: string,
   err: Output,
-): Promise<Pick<StagedBackup, 'point' | 'fingerprint' | 'feature'>> {
+): Promise<Pick<StagedBackup, 'point' | 'fingerprint'>> {
   const bar = progressBar('verifying', err);
   try {
     (await openBackupFile({ file, skipHashCheck: false }, bar)).close();
@@ -202,8 +199,7 @@ async function describeBackup(
       'head' in status
         ? `index ${head.index}, hash ${status.end.hash ?? 0}`
         : `hash ${status.hash}`;
-    const feature = 'head' in status ? status.head.feature : FEATURE_SUPPORTED;
-    return { point, fingerprint, feature };
+    return { point, fingerprint };
   } finally {
     bar.end();
   }

@@ -1,10 +1,9 @@
 /** `conclavectl snapshot save|status|restore`, with the flags of etcdctl and etcdutl. */
 import { resolve } from 'node:path';
 import { formatBytes } from '@conclave/base';
-import { type RestoreOptions, openBackupFile, restoreSnapshot } from '@conclave/migration';
+import { type RestoreOptions, restoreSnapshot } from '@conclave/migration';
 import { type DatabaseStatus, readSnapshotStatus } from '@conclave/migration/offline';
 import { downloadSnapshot } from '@conclave/migration/online';
-import { lostHoldWarning } from '@conclave/statemachine';
 import type { CheckedBackup } from '@conclave/storage';
 import { withFormats } from '../../shared/command.js';
 import { readConnection, settingOf } from '../../shared/connection/connection-settings.js';
@@ -77,11 +76,6 @@ export const snapshotRestore = withFileErrors('snapshot', async ({ args, out, er
   if (report.ownerWarning !== undefined) err.line(report.ownerWarning);
   const warning = reusedRevisionsWarning(report, options);
   if (warning !== null) err.line(warning);
-  // Without the hash check, this reads only the header.
-  const backup = await openBackupFile({ file: options.file, skipHashCheck: true }, bar);
-  backup.close();
-  const lostHold = lostHoldWarning(backup.feature);
-  if (lostHold !== null) err.line(`Warning: ${lostHold}`);
 });
 
 export function restoreOptions(flags: Flags): RestoreOptions {

@@ -5,7 +5,6 @@ import {
   GAP_MODES,
   type GapMode,
   REUSED_REVISIONS_WARNING,
-  UNFINALIZED_ADVICE,
   revisionBound,
 } from '@conclave/statemachine';
 import type { Flags } from './parse-flags.js';
@@ -62,14 +61,10 @@ export function reusedRevisionsWarning(report: NewMemberReport, member: NewMembe
     if (report.revision >= revisionBound(Date.now())) return null;
     return (
       `Warning: if the cluster was recovered after this backup, clients have seen revisions above ${report.revision}. ` +
-      'In that case, restore every member with --revision-gap=finalize'
+      'In that case, restore every member with --revision-gap=on'
     );
   }
-  const advice =
-    member.revisionGap === 'off'
-      ? 'If clients keep running, restore every member with --revision-gap=on'
-      : `Note that ${UNFINALIZED_ADVICE}`;
-  return `Warning: ${REUSED_REVISIONS_WARNING}. ${advice}`;
+  return `Warning: ${REUSED_REVISIONS_WARNING}. If clients keep running, restore every member with --revision-gap=on`;
 }
 
 /** Parses `name=url,name=url`. A repeated name has several URLs. */

@@ -2,11 +2,14 @@
  * A client of the peer port that writes raw WebSocket frames, so that a test controls every bit.
  */
 import { type Socket, connect } from 'node:net';
-import { concatBytes } from '@conclave/base';
+import { concatBytes, crc32c, encodeUtf8 } from '@conclave/base';
 import { type Hello, type LinkFrame, decodeLinkFrames, encodeLinkFrames } from '@conclave/wire';
 
 export type PeerPath = '/raft' | '/raft/snapshot' | '/link';
 
+const LINK_VERSION = 11;
+/** Each message ends with the checksum of all messages so far, in hexadecimal. */
+const CHECKSUM_BYTES = 8;
 const MASKED = 0x80;
 /** The first byte of a frame: FIN and the opcode. */
 export const BINARY = 0x82;
@@ -16,6 +19,7 @@ export const CLOSE = 0x88;
 
 const UPGRADE = (path: string, extra: string): string =>
   `GET ${path} HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n` +
+  `conclave-link-version: ${LINK_VERSION}\r\n` +
   `Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n${extra}\r\n`;
 
 /** Builds a client frame with a zero mask. `announced` can differ from the real payload length. */
@@ -49,6 +53,7 @@ export class RawPeer {
   readonly closed: Promise<void>;
   /** All received bytes, including the HTTP headers. */
   received: Buffer = Buffer.alloc(0);
+  #checksum = 0;
 
   private constructor(socket: Socket) {
     this.socket = socket;
@@ -91,7 +96,8 @@ export class RawPeer {
       }
       if (at + length > this.received.length) break;
       if (first === BINARY) {
-        frames.push(...decodeLinkFrames(new Uint8Array(this.received.subarray(at, at + length))));
+        const message = this.received.subarray(at, at + length - CHECKSUM_BYTES);
+        frames.push(...decodeLinkFrames(new Uint8Array(message)));
       }
       at += length;
     }
@@ -104,7 +110,9 @@ export class RawPeer {
   }
 
   send(bytes: Uint8Array): this {
-    return this.raw(wsFrame(BINARY, bytes));
+    this.#checksum = crc32c(bytes, this.#checksum);
+    const digits = encodeUtf8(this.#checksum.toString(16).padStart(CHECKSUM_BYTES, '0'));
+    return this.raw(wsFrame(BINARY, concatBytes([bytes, digits])));
   }
 
   hello(hello: Hello): this {

@@ -28,14 +28,14 @@ export const ExtensionMetadata = {
 
 /**
  * Metadata of a gateway's watch stream. After a compaction, the member sends progress notifications even
- * to watchers without `progress_notify`, so that the gateway can resume them. Earlier releases ignore it.
+ * to watchers without `progress_notify`, so that the gateway can resume them.
  */
 export const RESUMABLE_WATCH = 'conclave-resumable';
 
-/** Marks a gateway's stream of shared watches, which counts as one client. Earlier releases ignore it. */
+/** Marks a gateway's stream of shared watches, which counts as one client. */
 export const SHARED_WATCHES = 'conclave-shared';
 
-/** Metadata with which a gateway forwards `RequestHeaders.isUrgent`. Earlier releases ignore it. */
+/** Metadata with which a gateway forwards `RequestHeaders.isUrgent`. */
 export const URGENT = 'conclave-urgent';
 
 /** The HTTP request that carried a call, for tracing. */

@@ -22,12 +22,12 @@ export const WRITE_ID = 'write-id';
  */
 export const ONCE_SUFFIX = 'Once';
 
-/** INVALID_ARGUMENT. The SDK recognizes release 0.3.0 by this response to a guarded trailer. */
+/** INVALID_ARGUMENT. */
 export const WRITE_ID_INVALID = `conclave: ${WRITE_ID} must be a version 7 UUID, or UUID/SEQUENCE/LOWEST with SEQUENCE >= LOWEST >= 1`;
 
 export const WRITE_ID_REUSED = 'conclave: write-id was already used for a different request';
 
-/** UNIMPLEMENTED: this attempt was not applied. */
+/** UNIMPLEMENTED, from the previous release before finalization: this attempt was not applied. */
 export const WRITE_ID_UNSUPPORTED =
   'conclave: write-id requires feature number 12 on all members; run conclavectl upgrade status';
 /** The start of the error from `writeIdNotCurrent`. */
@@ -56,7 +56,7 @@ export function formatSessionUuid(startMs: number, random: string): string {
 }
 
 export interface ParsedWriteId {
-  /** For `SessionMetadata.SESSION`. Members of earlier releases reject it, and do not apply the write. */
+  /** For `SessionMetadata.SESSION`. */
   readonly session: string;
   /** Null if it is at the end of each message. */
   readonly position: WriteSequence | null;
@@ -82,7 +82,7 @@ export const TRAILER_SEQUENCE_MAX = 2 ** 32 - 1;
 
 /** The first bytes of a trailer, in little-endian order, by their effect on a server without write IDs. */
 export const TrailerHead = {
-  /** Field 2047 with a length of 8. Release 0.3.0 accepts only this one. */
+  /** Field 2047 with a length of 8. */
   IGNORED: 0x08_7f_fa,
   /** The same with wire type 7, which does not exist. */
   UNDECODABLE: 0x08_7f_ff,
@@ -92,9 +92,8 @@ export const TrailerHead = {
 export type TrailerHead = (typeof TrailerHead)[keyof typeof TrailerHead];
 
 /**
- * Returns the trailer of a guarded write. Releases up to 0.3.0 commit a `LeaseRevoke` or an `Alarm` without
- * decoding it, and then stop at that entry, so those two must be valid protobuf. No lease has the ID 0, and
- * an alarm request is idempotent.
+ * Returns the trailer of a guarded write. `LeaseRevoke` and `Alarm` stay valid protobuf, because a server
+ * may commit them without decoding them. No lease has the ID 0, and an alarm request is idempotent.
  */
 export function guardOf(method: string): TrailerHead {
   if (method === '/etcdserverpb.Lease/LeaseRevoke') return TrailerHead.ZERO_ID;

@@ -10,7 +10,6 @@ import { join } from 'node:path';
 import type { Probe } from '@conclave/base';
 import { type Replica, memberProposal } from '@conclave/replica';
 import type { Tls } from '@conclave/sockets';
-import { Feature } from '@conclave/statemachine';
 import { withDirectoryNames } from '@conclave/storage';
 import { writeFileDurablySync } from '@conclave/storage/files';
 import {
@@ -101,7 +100,7 @@ export class MemberRevocations {
     if (all !== this.#saved && nowMs >= this.#saveAtMs)
       this.#save(nowMs, join(locked, REVOCATIONS_FILE));
     if (!this.#isAhead || nowMs < this.#proposeAtMs) return;
-    if (!replica.published || replica.machine.feature < Feature.REVOCATIONS) return;
+    if (!replica.published) return;
     this.#proposeAtMs = nowMs + RETRY_MS;
     const entry = memberProposal(RequestField.REVOKE_CERTIFICATES, Revocations.encode(all));
     replica.proposeInternal(entry, (proposed) => {

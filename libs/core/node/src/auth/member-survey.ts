@@ -1,6 +1,7 @@
 /** Collects the members' clocks and the certificates that they depend on, before a revocation (ADR 44). */
 import { hexId } from '@conclave/base';
 import { sendBody } from '@conclave/client-endpoints';
+import type { KnownPeer } from '@conclave/recovery';
 import type { Http1Handler } from '@conclave/sockets';
 import type { MemberSurvey } from '@conclave/wire';
 import type { NodeContext } from '../node-context.js';
@@ -9,6 +10,10 @@ import { requestPeer } from '../peers/peer-request.js';
 const PATH = '/members/survey';
 /** Shorter than the default timeout of `conclavectl`. */
 const TIMEOUT_MS = 3_000;
+/** It delays a handshake if the member's URL is blocked. */
+const RELEASE_TIMEOUT_MS = 1_000;
+
+type Report = ReturnType<typeof localReport>;
 
 function localReport({ opened, revocations }: NodeContext) {
   return {
@@ -27,24 +32,42 @@ export function withSurveyRoute(context: NodeContext, next: Http1Handler): Http1
   };
 }
 
-/** Never rejects. A member that does not respond, or runs a release before 0.6.0, is omitted. */
+/** Queries the URLs in parallel. Resolves to null if the member does not respond. */
+function fetchReport(
+  { addresses, peerTls: tls }: NodeContext,
+  { id, peerURLs }: Pick<KnownPeer, 'id' | 'peerURLs'>,
+  timeoutMs: number,
+): Promise<Report | null> {
+  const query = async (url: string): Promise<Report> => {
+    const { body } = await requestPeer(url, { path: PATH, timeoutMs, tls, addresses });
+    const report = JSON.parse(body) as Report;
+    if (report.id !== hexId(id)) throw new Error(`${url} leads to another member`);
+    return report;
+  };
+  return Promise.any(peerURLs.map(query)).catch(() => null);
+}
+
+/** Recognizes release 0.6.0, which has the handshake of 0.7.0, by the field that its report lacks. */
+export async function runsUnsupportedRelease(context: NodeContext, id: bigint): Promise<boolean> {
+  const { machine, known } = context.opened;
+  const member = [...machine.members, ...known].find((one) => one.id === id);
+  const report = member && (await fetchReport(context, member, RELEASE_TIMEOUT_MS));
+  return report ? !('ownSerials' in report) : false;
+}
+
+/** Never rejects. A member that does not respond is omitted. */
 export async function surveyMembers(
   context: NodeContext,
   ids: readonly bigint[],
 ): Promise<MemberSurvey[]> {
-  const { opened, addresses, peerTls: tls } = context;
-  const query = async (id: bigint, url: string): Promise<MemberSurvey> => {
-    const { body } = await requestPeer(url, { path: PATH, timeoutMs: TIMEOUT_MS, tls, addresses });
-    const page = JSON.parse(body) as ReturnType<typeof localReport>;
-    if (page.id !== hexId(id)) throw new Error(`${url} leads to another member`);
-    const ownSerials = Array.isArray(page.ownSerials) ? page.ownSerials : undefined;
-    return { id, aheadMs: page.nowMs - Date.now(), serials: [...page.serials], ownSerials };
-  };
+  const { opened } = context;
   const members = opened.machine.members.filter(({ id }) => ids.includes(id));
-  const results = members.map(async ({ id, peerURLs }) =>
-    id === opened.memberId
-      ? { ...localReport(context), id, aheadMs: 0 }
-      : Promise.any(peerURLs.map((url) => query(id, url))).catch(() => []),
-  );
+  const results = members.map(async (member) => {
+    const { id } = member;
+    if (id === opened.memberId) return { ...localReport(context), id, aheadMs: 0 };
+    const report = await fetchReport(context, member, TIMEOUT_MS);
+    const isValid = Array.isArray(report?.serials) && Array.isArray(report.ownSerials);
+    return isValid ? { ...report, id, aheadMs: report.nowMs - Date.now() } : [];
+  });
   return (await Promise.all(results)).flat();
 }

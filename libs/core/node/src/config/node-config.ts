@@ -201,6 +201,7 @@ export function buildConfig(given: Settings, problems: ConfigProblems): NodeConf
     preVote: read.bool('pre-vote'),
     leaderPriority: read.number('leader-priority'),
     autoFinalizeMs: readAutoFinalizeMs(read.text('auto-finalize-after'), errors),
+    approvedFeature: read.number('finalize-upgrade'),
     quotaBytes: quota === 0 ? SETTINGS_DEFAULT.quotaBytes : Math.max(0, quota),
     maxTxnOps: read.number('max-txn-ops'),
     ...readEndpointConfig(read),

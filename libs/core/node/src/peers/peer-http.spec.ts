@@ -29,6 +29,7 @@ test('tries the next URL if one fails', async () => {
       clusterId: 0xffn,
       feature: 3,
       hasLeader: false,
+      isOlderRelease: true,
       members: [{ id: 0xffff_ffff_ffff_ffffn, name: 'm', peerURLs: ['http://h:1'] }],
     });
   } finally {

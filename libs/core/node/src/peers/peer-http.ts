@@ -7,7 +7,7 @@ import {
   copyOfSummary,
   decodeRecoveryStatus,
 } from '@conclave/recovery';
-import type { PeerAddresses } from '@conclave/peer-links';
+import { type PeerAddresses, isOlderVersion, negotiatedVersion } from '@conclave/peer-links';
 import { type Machine, type MemberRecord, timelineSummaryOf } from '@conclave/statemachine';
 import { type Probe, type Revision, hexId } from '@conclave/base';
 import type { HashResult } from '@conclave/mvcc';
@@ -69,7 +69,7 @@ export function peerHttp(
 
 /**
  * An initial member that finds a feature number at its first start concludes that its peers were
- * restored from a backup, in every release. A new cluster therefore reports none while a member that it
+ * restored from a backup. A new cluster therefore reports none while a member that it
  * did not wait for is absent. The handshake still rejects a release that is too old.
  */
 function reportedFeature({ feature, members }: Pick<Machine, 'members' | 'feature'>): number {
@@ -93,6 +93,7 @@ function membersJson(members: readonly MemberRecord[]): string {
 export interface JoinedCluster extends RemoteCluster {
   /** The feature number that the responding member has applied, or 0 if it sent none. */
   readonly feature: number;
+  readonly isOlderRelease: boolean;
 }
 
 /** Fetches the member list from the first of `urls` that responds. */
@@ -112,14 +113,17 @@ export async function fetchCluster(
   throw new Error(`cannot fetch cluster info from peer urls: ${errors.join('; ')}`);
 }
 
-/** Describes the process at a peer URL. Only a running one serves `/members`, but every release does. */
+/** Describes the process at a peer URL. Only a running one serves `/members`. */
 export async function queryPeer(
   url: string,
   timeoutMs: number,
   tls: Tls | null,
 ): Promise<PeerReport> {
   const page = requestPeerHedged(url, { path: RECOVERY_PATH, timeoutMs, tls }).then(
-    ({ body }) => decodeRecoveryStatus(body),
+    ({ body, headers }) => {
+      const status = decodeRecoveryStatus(body);
+      return status && { ...status, isOlderRelease: isOlderVersion(negotiatedVersion(headers)) };
+    },
     () => null,
   );
   const cluster = await fetchFrom(url, tls, undefined, timeoutMs).catch((error: Error) => error);
@@ -128,9 +132,9 @@ export async function queryPeer(
     if (cluster instanceof Error) throw cluster;
     return cluster;
   }
-  const { clusterId, memberId, commitIndex, isForcing = false } = status;
+  const { clusterId, memberId, commitIndex, isOlderRelease, isForcing = false } = status;
   const members = status.members.map((one) => ({ ...one, hasStarted: one.clientURLs.length > 0 }));
-  const own = { memberId, commitIndex, isForcing };
+  const own = { memberId, commitIndex, isForcing, isOlderRelease };
   return cluster instanceof Error ? { clusterId, members, ...own } : { ...cluster, ...own };
 }
 
@@ -153,7 +157,9 @@ async function fetchFrom(
   const header = String(headers[FEATURE_HEADER] ?? '');
   const feature = /^\d{1,9}$/.test(header) ? Number(header) : 0;
   const hasLeader = headers[LEADER_HEADER] === 'true';
-  return { clusterId: BigInt(`0x${id}`), members: parseMembers(body), feature, hasLeader };
+  const isOlderRelease = isOlderVersion(negotiatedVersion(headers));
+  const members = parseMembers(body);
+  return { clusterId: BigInt(`0x${id}`), members, feature, hasLeader, isOlderRelease };
 }
 
 function parseMembers(body: string): RemoteCluster['members'] {

@@ -35,6 +35,7 @@ export interface PeerNetworkPorts {
   readonly observeCalls: (handler: CallHandler) => CallHandler;
   readonly needsClientAddresses: boolean;
   readonly settings: MemberSettings;
+  readonly runsUnsupportedRelease: (memberId: bigint) => Promise<boolean>;
 }
 
 /** All WebSocket links of a member: to other members and from gateways. */
@@ -68,6 +69,7 @@ export class LinkNetwork implements PeerNetwork {
       ...ports,
       identity: () => side.identity(),
       admit: (hello, path, done) => side.admit(hello, path, done),
+      releaseSeen: (id, isOlder) => side.releaseSeen(id, isOlder),
       accepted: (socket, hello, path, peer) => {
         if (path === '/raft') return this.#links.accepted(socket, hello);
         if (path === '/raft/snapshot') return this.#snapshots.accepted(socket, hello);

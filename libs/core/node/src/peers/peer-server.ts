@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Probe } from '@conclave/base';
+import { LINK_VERSION_HEADER, LINK_VERSION_MAX } from '@conclave/peer-links';
 import {
   AddressRule,
   Http1Server,
@@ -13,7 +14,7 @@ import type { NodeConfig } from '../config/node-config.js';
 
 type Peers = readonly { readonly peerURLs: readonly string[] }[];
 
-/** The peer port. */
+/** The peer port. Each response has the link version, which shows a starting member the release. */
 export class PeerServer {
   readonly #http: Http1Server;
   readonly #listener: PortListener;
@@ -25,7 +26,13 @@ export class PeerServer {
     peers: () => Peers,
   ) {
     const { config } = context;
-    this.#http = new Http1Server(http);
+    this.#http = new Http1Server({
+      ...http,
+      handler: (request, response) => {
+        response.setHeader(LINK_VERSION_HEADER, LINK_VERSION_MAX);
+        http.handler(request, response);
+      },
+    });
     this.#listener = new PortListener({
       protocols: { http1: (socket) => this.#http.accept(socket), http2: null },
       files: PROCESS_FILES,

@@ -5,6 +5,7 @@ import { encodeUtf8, ConclaveError, REPLACE_MEMBER_ADVICE } from '@conclave/base
 import { type Done, type OpenedMember, type StartupDisk, openMember } from '@conclave/member';
 import { KV_OPTIONS } from '@conclave/mvcc';
 import { type DataFacts, FORCE_RECORD } from '@conclave/recovery';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { readDirectory, findDamagedFiles, salvageDirectory } from '@conclave/storage/inspect';
 import { loadLimit, SYSTEM_SCHEDULER } from '@conclave/process';
 import {
@@ -181,7 +182,7 @@ export class DataDirectory implements StartupDisk {
         ),
         responseBytesMax: config.memory.responseBytes,
       },
-      featureSupported: hooks.featureSupported,
+      featureSupported: FEATURE_SUPPORTED,
       ...(config.auth.token.type === 'simple' ? { tokenTtlMs: config.auth.token.ttlMs } : {}),
       skipEntry,
     };

@@ -4,6 +4,7 @@ import * as path from 'node:path';
 import { type StartedMember, Startup, type StartupPorts } from '@conclave/member';
 import { SYSTEM_CLOCK, statusProbe } from '@conclave/process';
 import type { Plan, StartFlags, UnusableData } from '@conclave/recovery';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { clusterId, holdsMember, memberId } from '@conclave/storage';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
 import type { NodeConfig } from '../config/node-config.js';
@@ -92,7 +93,7 @@ function memberSource(
   return { resolve: () => Promise.resolve({ members, isComplete: true }), close() {} };
 }
 
-function startFlags({ config, hooks }: StartContext, { backups }: StartupFeatures): StartFlags {
+function startFlags({ config }: StartContext, { backups }: StartupFeatures): StartFlags {
   const { name, advertisePeerURLs, initialCluster, autoJoin, skipEntry, backupUrl } = config;
   const isDefault = config.initialClusterToken === DEFAULT_FLAGS.text('initial-cluster-token');
   const usesDiscovery = config.bootstrap.type === 'v2' || config.bootstrap.type === 'v3';
@@ -110,7 +111,9 @@ function startFlags({ config, hooks }: StartContext, { backups }: StartupFeature
     force: config.forceNewCluster,
     standby: config.standby,
     restore: backups.restoreFlags(config),
-    feature: hooks.featureSupported,
+    feature: FEATURE_SUPPORTED,
+    finalizesManually: config.autoFinalizeMs === Number.POSITIVE_INFINITY,
+    approvedFeature: config.approvedFeature,
   };
 }
 

@@ -1,6 +1,5 @@
 /** Runs a member in this process, without any optional feature. Its data and its client socket are in `directory`. */
 import { join } from 'node:path';
-import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { NODE_CATALOGUE, Telemetry } from '@conclave/telemetry';
 import type { MethodDescriptor } from '@conclave/wire';
 import { Client, credentials } from '@grpc/grpc-js';
@@ -46,7 +45,7 @@ export async function start(
   const fatal = (message: string): never => {
     throw new Error(message);
   };
-  const hooks = { fatal, removed: unused, failpoints: null, featureSupported: FEATURE_SUPPORTED };
+  const hooks = { fatal, removed: unused, failpoints: null };
   const node = await ConclaveNode.open(loaded.config, telemetry, null, hooks, NO_FEATURES);
   await node.listenForPeers();
   await node.serveClients();

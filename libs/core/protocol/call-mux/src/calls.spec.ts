@@ -391,8 +391,8 @@ describe('large windows', () => {
 
   function negotiated(respond = echo): MuxPair {
     const ends = new MuxPair(100, respond);
-    ends.client.allowLargeRequests();
-    ends.server.allowLargeRequests();
+    ends.client.useLinkFrames();
+    ends.server.useLinkFrames();
     return ends;
   }
 

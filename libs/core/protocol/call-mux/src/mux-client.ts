@@ -127,8 +127,9 @@ export class MuxClient implements Channel, FrameSocketEvents {
     this.#scheduler.allowUnary();
   }
 
-  /** Lets a request of up to 2 MiB be sent without waiting for credit. Both sides must call this first. */
-  allowLargeRequests(): void {
+  /** See `MuxServer.useLinkFrames`. */
+  useLinkFrames(): void {
+    this.allowUnary();
     this.#context.requestCreditBytes = LARGE_REQUEST_CREDITS * this.#options.callCreditBytes;
   }
 

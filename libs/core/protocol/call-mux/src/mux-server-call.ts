@@ -127,7 +127,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     message.open({
       readable: (bytes) => scheduler.addBytes(out, bytes),
       failed: (status, text) => {
-        // A released client closes the connection if the end follows part of the message.
+        // The client closes the connection if the end follows part of the message.
         scheduler.clear(out);
         if (this.#isFinished) scheduler.push(out, { type: 'end', status, message: text });
       },

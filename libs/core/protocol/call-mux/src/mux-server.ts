@@ -115,13 +115,13 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
     this.#scheduler.allowUnary();
   }
 
-  /** Announces the length of streamed responses. The client must support that. */
-  allowLengths(): void {
+  /**
+   * Enables what links between servers add to the protocol of clients: streamed responses announce their
+   * length, and a request of up to 2 MiB needs no credit. Both sides must call this first.
+   */
+  useLinkFrames(): void {
+    this.allowUnary();
     this.#context.sendsLengths = true;
-  }
-
-  /** Lets a request of up to 2 MiB be sent without waiting for credit. Both sides must call this first. */
-  allowLargeRequests(): void {
     this.#context.requestCreditBytes = LARGE_REQUEST_CREDITS * this.#options.callCreditBytes;
   }
 

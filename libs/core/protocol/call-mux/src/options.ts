@@ -19,7 +19,7 @@ export interface CallsOptions {
   readonly windowGrowthBytes?: number;
 }
 
-/** A large request gets this many times `callCreditBytes`; with `allowLargeRequests`, from its start. */
+/** A large request gets this many times `callCreditBytes`; with `useLinkFrames`, from its start. */
 export const LARGE_REQUEST_CREDITS = 8;
 
 export interface CallsPorts {

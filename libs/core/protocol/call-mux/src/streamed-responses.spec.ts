@@ -35,7 +35,7 @@ function setUp(sendsLengths: boolean) {
   [near.events, far.events] = [client, server];
   client.allowUnary();
   server.allowUnary();
-  if (sendsLengths) server.allowLengths();
+  if (sendsLengths) for (const end of [client, server]) end.useLinkFrames();
   const seen = { length: 0, bytes: 0, result: '', flow: null as FragmentFlow | null };
   const call: UnaryClientCall = {
     method: '/m',

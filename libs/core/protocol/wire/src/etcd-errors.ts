@@ -40,7 +40,6 @@ export const EtcdError = {
   ROLE_NOT_GRANTED: 'etcdserver: role is not granted to the user',
   LOGIN_FAILED: 'etcdserver: authentication failed, invalid user ID or password',
   BAD_TOKEN: 'etcdserver: invalid auth token',
-  NOT_CAPABLE: 'etcdserver: not capable',
   PERMISSION_NOT_GIVEN: 'etcdserver: permission not given',
   PERMISSION_NOT_GRANTED: 'etcdserver: permission is not granted to the role',
   PERMISSION_DENIED: 'etcdserver: permission denied',
@@ -69,7 +68,3 @@ export const EtcdError = {
 /** etcd has no such error: it reports success, and ignores the password. */
 export const PASSWORD_NOT_CHANGEABLE =
   'conclave: the user was created without a password; to set one, delete the user, add it again and grant its roles';
-
-/** Conclave's own text, on which `conclavectl` matches. */
-export const UPGRADE_NOT_FINALIZED =
-  'conclave: this feature is disabled until the upgrade is finalized; run conclavectl upgrade finalize';

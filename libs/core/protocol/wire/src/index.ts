@@ -108,7 +108,6 @@ export {
   SUMMARY_EPOCHS_MAX,
   PROVISIONAL_ID_MIN,
   areOtherEpochs,
-  withoutProvisionalIds,
 } from './raft/timeline.js';
 export {
   decodeConfChange,
@@ -134,7 +133,7 @@ export {
   type WatermarkReport,
 } from './raft/message.js';
 export { QUOTA_PREFIX_BYTES_MAX, QuotaError } from './quota-constants.js';
-export { EtcdError, UPGRADE_NOT_FINALIZED, PASSWORD_NOT_CHANGEABLE } from './etcd-errors.js';
+export { EtcdError, PASSWORD_NOT_CHANGEABLE } from './etcd-errors.js';
 export { type LockQueueSource, LockQueues } from './concurrency/lock-queues.js';
 export { QueueEntry, QueueKeys, type RunRemoval } from './concurrency/queue-keys.js';
 export {

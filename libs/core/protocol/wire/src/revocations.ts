@@ -17,8 +17,8 @@ export interface MemberSurvey {
   readonly aheadMs: number;
   /** Of its own certificates, and of those on its open peer connections. */
   readonly serials: readonly string[];
-  /** Of its own certificates. Release 0.6.0 does not report them separately. */
-  readonly ownSerials?: readonly string[] | undefined;
+  /** Of its own certificates. */
+  readonly ownSerials: readonly string[];
 }
 
 export const NO_REVOCATIONS: Revocations = { serials: [], users: [] };

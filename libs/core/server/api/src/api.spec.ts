@@ -1,5 +1,5 @@
 import { encodeUtf8 } from '@conclave/base';
-import { Feature } from '@conclave/statemachine';
+import { FEATURE_MIN } from '@conclave/statemachine';
 import {
   ClusterVersionSetRequest,
   ConfChangeTransition,
@@ -297,6 +297,7 @@ describe('Cluster', () => {
       bench.replica.addMember(id, `n${id}`);
       bench.replica.connectedMs.set(id, HEALTHY);
     }
+    bench.replica.raiseFeature(FEATURE_MIN);
     return bench;
   }
 
@@ -413,7 +414,7 @@ describe('Cluster', () => {
     expect(bench.status(REMOVE, { ID: 30n })).toBe('5 etcdserver: member not found');
   });
 
-  test('MemberRemove uses joint consensus only once every member supports it', () => {
+  test('MemberRemove uses joint consensus', () => {
     const changes = (bench: Bench): unknown[] => {
       const seen: unknown[] = [];
       const { replica } = bench;
@@ -425,23 +426,17 @@ describe('Cluster', () => {
       };
       return seen;
     };
-    const older = trio();
-    older.replica.raiseFeature(Feature.JOINT_REMOVAL - 1);
-    const plain = changes(older);
-    expect(older.ok(REMOVE, { ID: 30n }).members).toHaveLength(2);
-    const { AUTO, JOINT_AUTO_LEAVE } = ConfChangeTransition;
-    expect(plain).toEqual([[AUTO, [{ type: ConfChangeType.REMOVE, id: 30n }], false]]);
     const present = trio();
-    present.replica.raiseFeature(Feature.JOINT_REMOVAL);
     const joint = changes(present);
     expect(present.ok(REMOVE, { ID: 30n }).members).toHaveLength(2);
     const demotion = [{ type: ConfChangeType.ADD_LEARNER, id: 30n }];
-    expect(joint).toEqual([[JOINT_AUTO_LEAVE, demotion, true]]);
+    expect(joint).toEqual([[ConfChangeTransition.JOINT_AUTO_LEAVE, demotion, true]]);
   });
 
   test('MemberRemove transfers leadership before removing the leader of two voters', () => {
     const bench = new Bench({ strictReconfigCheck: false });
     bench.replica.addMember(20n, 'b');
+    bench.replica.raiseFeature(FEATURE_MIN);
     bench.ok(REMOVE, { ID: 10n });
     expect(bench.replica.transfers).toEqual([20n]);
     const three = trio();

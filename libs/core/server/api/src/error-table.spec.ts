@@ -53,7 +53,6 @@ const EXPECTED: Readonly<Record<string, string>> = {
   'auth: token signing attempted with verify-only key': 'UNKNOWN',
   'bcrypt: password length exceeds 72 bytes': 'UNKNOWN',
   'etcdserver: invalid auth token': 'UNAUTHENTICATED',
-  'etcdserver: not capable': 'FAILED_PRECONDITION',
   'etcdserver: no leader': 'UNAVAILABLE',
   'etcdserver: not leader': 'FAILED_PRECONDITION',
   'etcdserver: leader changed': 'UNAVAILABLE',

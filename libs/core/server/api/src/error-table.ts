@@ -16,18 +16,12 @@ import {
   type StatusCode,
   SESSION_MALFORMED,
   WRITE_ID_REUSED,
-  WRITE_ID_UNSUPPORTED,
   writeIdNotCurrent,
 } from '@conclave/base';
 import type { ReadErrorCode } from '@conclave/mvcc';
 import type { CallFailure, ReplicaErrorCode } from '@conclave/replica';
 import type { ApplyErrorCode } from '@conclave/statemachine';
-import {
-  EtcdError,
-  PASSWORD_NOT_CHANGEABLE,
-  QuotaError,
-  UPGRADE_NOT_FINALIZED,
-} from '@conclave/wire';
+import { EtcdError, PASSWORD_NOT_CHANGEABLE, QuotaError } from '@conclave/wire';
 
 export type ApiErrorCode = keyof typeof ERROR_TABLE;
 
@@ -101,7 +95,6 @@ export const ERROR_TABLE = Object.freeze({
   ),
   'too-long': row(Status.UNKNOWN, 'bcrypt: password length exceeds 72 bytes'),
   'verify-only': row(Status.UNKNOWN, 'auth: token signing attempted with verify-only key'),
-  'not-capable': row(Status.FAILED_PRECONDITION, EtcdError.NOT_CAPABLE),
   'permission-not-given': row(Status.INVALID_ARGUMENT, EtcdError.PERMISSION_NOT_GIVEN),
   'permission-not-granted': row(Status.FAILED_PRECONDITION, EtcdError.PERMISSION_NOT_GRANTED),
   'permission-denied': row(Status.PERMISSION_DENIED, EtcdError.PERMISSION_DENIED),
@@ -192,11 +185,6 @@ export const ERROR_TABLE = Object.freeze({
     'conclave: the cluster already has the maximum of 256 quotas',
   ),
   'quota-not-found': row(Status.NOT_FOUND, 'conclave: no quota is set for this prefix'),
-  'upgrade-incomplete': row(
-    Status.FAILED_PRECONDITION,
-    'conclave: this feature is disabled until every member is upgraded; run conclavectl upgrade status',
-  ),
-  'upgrade-not-finalized': row(Status.FAILED_PRECONDITION, UPGRADE_NOT_FINALIZED),
   'upgrade-finalized': row(
     Status.FAILED_PRECONDITION,
     'conclave: there is no upgrade to hold; the cluster is finalized, and can run only releases that support its feature number',
@@ -208,7 +196,6 @@ export const ERROR_TABLE = Object.freeze({
   'session-unknown': row(Status.FAILED_PRECONDITION, SESSION_UNKNOWN),
   'sequence-too-low': row(Status.FAILED_PRECONDITION, SEQUENCE_BELOW_MARK),
   'bad-session': row(Status.INVALID_ARGUMENT, SESSION_MALFORMED),
-  'write-id-unsupported': row(Status.UNIMPLEMENTED, WRITE_ID_UNSUPPORTED),
   'write-id-expired': row(Status.FAILED_PRECONDITION, writeIdNotCurrent(0)),
   'write-id-reused': row(Status.INVALID_ARGUMENT, WRITE_ID_REUSED),
   'copied-values-too-large': row(

@@ -20,7 +20,6 @@ export { type CallListener, UnaryCall, type WaitPhase } from './call/unary-call.
 export { queryOtherMembers, serveAtMember } from './forwarding/to-member.js';
 export { serveAtLessor } from './lease/lease.js';
 export { moveLeaderFromAnywhere, statusOf } from './maintenance/maintenance.js';
-export { awaitFeature } from './maintenance/upgrade.js';
 export { Access, type AccessErrorCode } from './auth/access.js';
 export { tryDecode } from './forwarding/member-link.js';
 export { ServerStreamingCall } from './call/streaming-call.js';

@@ -28,6 +28,8 @@ export interface MemberSettings {
   readonly standby: boolean;
   /** Infinity disables automatic finalization. */
   readonly autoFinalizeMs: number;
+  /** `--finalize-upgrade`, or 0. */
+  readonly approvedFeature: number;
   readonly snapshotCount: number;
   readonly catchUpEntries: number;
   /** 0 means no limit. */
@@ -121,6 +123,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       leaderPriority: settings.leaderPriority,
       standby: settings.standby,
       autoFinalizeMs: settings.autoFinalizeMs,
+      approvedFeature: settings.approvedFeature,
       requestBytesMax: Math.min(maxRequestBytes, WRITE_BYTES_MAX),
       catchUpEntries: settings.catchUpEntries,
       catchUpBytes: 256 * MIB,
@@ -182,6 +185,7 @@ export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   leaderPriority: 0,
   standby: false,
   autoFinalizeMs: 72 * 3_600_000,
+  approvedFeature: 0,
   snapshotCount: 10_000,
   catchUpEntries: 5_000,
   quotaBytes: QUOTA_BYTES_DEFAULT,

@@ -20,7 +20,6 @@ import {
   rejectCall,
   type FatalCause,
 } from '@conclave/base';
-import { legacyRows } from '@conclave/mvcc';
 import type { KnownPeer } from '@conclave/recovery';
 import {
   type ApplyObserver,
@@ -280,7 +279,6 @@ export class Member {
         backups: this.backups,
         directory: home,
         engine: () => this.#engine,
-        portableRows: legacyRows,
         appliedIndex: () => machine.appliedIndex,
         cutIndex: () => log.cut.index,
         damageReported: () => this.#damage.verify(true),

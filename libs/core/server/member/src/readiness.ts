@@ -9,7 +9,8 @@
  *
  * - `catching-up`: the member serves no calls.
  * - `ready`: the member has applied the entry with which it published itself in this run, and so
- *   everything that was committed before it started. Only now do the client ports open.
+ *   everything that was committed before it started, and the cluster has the feature number that
+ *   this release requires. Only now do the client ports open.
  * - `isolated`: a restarted member has found no leader, so it cannot catch up. It serves gateways and
  *   other members from its own state, unless there is a sign that this state lacks authentication, or
  *   that the member was started without its TLS settings.
@@ -106,7 +107,7 @@ export class Readiness implements CallGate {
     if (nowMs - this.#leaderlessSinceMs < LEADERLESS_ELECTIONS * electionMs) return false;
     const hasBeenReady = machine.members.some((one) => one.incarnation === this.#incarnation);
     if (!hasBeenReady || machine.appliedIndex < commitIndex) return false;
-    if (this.#scheme.hasLostTls) return false;
+    if (machine.feature < machine.featureMin || this.#scheme.hasLostTls) return false;
     if (machine.auth.enabled) return true;
     if (this.#awaitsAuthentication || timeline.peerCommit > commitIndex) return false;
     return !this.#logEnablesAuthentication();

@@ -1,20 +1,15 @@
 /** What happens to the requests of a follower when the leader changes. */
 import { encodeUtf8 } from '@conclave/base';
-import { FEATURE_SUPPORTED, Feature } from '@conclave/statemachine';
 import { MessageType, PutRequest, type RaftMessage, RequestField } from '@conclave/wire';
 import { proposal } from './member-proposal.js';
 import { MiniCluster, type MiniMember, type MiniOptions } from './testing/mini-cluster.js';
 import type { ProposalResult } from './types.js';
 
 const TIMEOUT_MS = 7_000;
-const EARLIER = Feature.FAILOVER - 1;
 
 function start(options: Partial<MiniOptions> = {}) {
   const cluster = new MiniCluster({ members: 3, seed: 54, ...options });
-  const feature = Math.min(FEATURE_SUPPORTED, ...(options.features ?? []));
-  const isReady = ({ running }: MiniMember): boolean =>
-    running.published && (running.machine.feature === feature || feature === EARLIER);
-  cluster.until('the members are ready', () => cluster.members.every(isReady));
+  cluster.until('the members are ready', () => cluster.members.every((m) => m.running.published));
   cluster.advance(500);
   const leader = cluster.leader as MiniMember;
   const [origin, other] = cluster.members.filter((m) => m !== leader) as [MiniMember, MiniMember];
@@ -79,7 +74,7 @@ test.each([
   const { cluster, leader, origin, other } = start();
   const { term } = leader.running;
   lose(cluster, leader);
-  // Like members of an earlier release, neither withdraws in favor of the other.
+  // Neither withdraws in favor of the other.
   for (const { running } of [origin, other]) {
     jest.spyOn(running.raft, 'withdrawPreVote').mockReturnValue();
     running.raft.campaign();
@@ -111,19 +106,6 @@ test('a proposal that reaches its leader in a later term is applied once', () =>
   deliver();
   expect(applied()).toBe(1);
   expect(write).toMatchObject([{ ok: true }]);
-});
-
-test('a proposal is not repeated while a member runs an earlier release', () => {
-  const features = [FEATURE_SUPPORTED, FEATURE_SUPPORTED, EARLIER];
-  const { cluster, leader, origin, other, applied, transfer } = start({ features });
-  // An earlier release ignores the mark of a term-bound proposal.
-  const deliver = delayProposal(leader, (m) => ({ ...m, context: 0 }));
-  put(origin);
-  cluster.advance(20);
-  transfer(leader, other);
-  transfer(other, leader);
-  deliver();
-  expect(applied()).toBe(1);
 });
 
 test('a proposal that was made before the first entry of its term is applied once', () => {

@@ -34,6 +34,8 @@ export interface ReplicaOptions {
   readonly standby?: boolean;
   /** How long this member must run a new release before automatic finalization. May be Infinity. */
   readonly autoFinalizeMs: number;
+  /** `--finalize-upgrade`: up to this feature number, older data is raised despite a hold. */
+  readonly approvedFeature: number;
   /** How long priorities are suspended after a requested transfer. Defaults to 5 minutes. */
   readonly manualLeaderHoldMs?: number;
   /** The maximum size of an entry, including its header. */
@@ -84,6 +86,8 @@ export interface PeerTransport {
   connectedSinceMs(id: bigint): number | null;
   /** The monotonic time at which the last Raft message from `id` arrived, or -Infinity. */
   receivedMs(id: bigint): number;
+  /** Whether a process with an older release is running as `id`, even if it was refused. */
+  runsOlderRelease(id: bigint): boolean;
   /** The round-trip time of the connection to `id`, or 0 if it is unknown. */
   roundTripMs(id: bigint): number;
   /** Called at startup and after every membership change. */

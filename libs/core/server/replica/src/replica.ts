@@ -124,7 +124,7 @@ export class Replica implements ReplicaView {
     });
     this.#leadership = new Leadership(context);
     this.#placement = new LeaderPlacement(context, this.#storage.disk);
-    this.#membership = new Membership(context, epochs);
+    this.#membership = new Membership(context, epochs, () => this.#leadership.notifyListeners());
     this.timeline = new ForkGuard(context, epochs, ports.forks);
 
     this.#membership.loaded();
@@ -262,7 +262,7 @@ export class Replica implements ReplicaView {
     this.#timers.poll(nowMs);
     this.watches.tick(nowMs);
     this.#storage.writer.poll(nowMs);
-    this.#membership.publish(nowMs, () => this.#leadership.notifyListeners());
+    this.#membership.publish(nowMs);
     if (nowMs >= this.#expireMs) this.#checkDeadlines(nowMs);
     this.timeline.poll(nowMs);
     this.#placement.poll(nowMs, lateMs);
@@ -415,7 +415,7 @@ export class Replica implements ReplicaView {
 
   #appliedUpTo(index: Index): void {
     this.raft.appliedTo(index);
-    this.#membership.syncTransport();
+    this.#membership.entriesApplied();
     this.#reads.applied(index);
     this.#waiters.applied(index);
     if (this.leaderId === 0n) campaignIfAlone(this.raft, this.machine.confState, this.memberId);

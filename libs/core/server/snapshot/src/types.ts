@@ -11,7 +11,7 @@ import type {
 
 /** The contents of a snapshot's chunks. A receiver rejects any other format. */
 export const SnapshotFormat = {
-  /** The rows of the state, as every build can load them. */
+  /** The rows of the state, if no checkpoint can be created. */
   ROWS: 1,
   /** The files of a checkpoint (`transfer/file-rows.ts`). */
   FILES: 2,
@@ -46,8 +46,7 @@ export interface OutgoingStream {
 }
 
 export interface OutgoingEvents {
-  /** `acceptsFiles` is true if the receiver can open the files of this build's states. */
-  opened(acceptsFiles: boolean): void;
+  opened(): void;
   ack(frame: SnapshotAckFrame): void;
   drained(): void;
   /** The last event. Called exactly once, even if the connection was never established. */

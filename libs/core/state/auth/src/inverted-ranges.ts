@@ -4,7 +4,7 @@
  * it runs at apply time, where members of different releases and replays of old logs must agree.
  *
  * The member that receives a request therefore replaces an inverted range with the equally empty
- * range [key, key). For that range, `allows` requires only the key in every release.
+ * range [key, key). For that range, `allows` requires only the key.
  */
 import { compareBytes } from '@conclave/base';
 import type { RequestOp, TxnRequest } from '@conclave/wire';

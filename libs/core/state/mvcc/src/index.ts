@@ -63,7 +63,6 @@ export {
 } from './encoding/rows.js';
 export type { VersionPosition } from './key-index/key-index.js';
 export type { ScrubSlice } from './read/hash-read.js';
-export { legacyRows } from './migration/legacy-rows.js';
 export { KeyCoverage, RangeSet, inRange, keyRangeOf } from './ranges/key-range.js';
 export { KeyGlob } from './ranges/key-glob.js';
 export { type EtcdCompactions, EtcdVersionConverter } from './migration/etcd-versions.js';

@@ -2,10 +2,10 @@
  * The cluster's feature numbers.
  *
  * A build supports features 1 to `FEATURE_SUPPORTED`. The cluster's feature number is replicated
- * state and never decreases. A log entry raises it once every member, including learners, has
- * published its support. The leader of a new cluster does so for members that have never started.
- * Above `AUTOMATIC_FEATURE_MAX`, that entry is the finalization of an upgrade,
- * which waits for an operator or a timer so that a downgrade is possible until then.
+ * state and never decreases. A log entry raises it once the support of every member, including
+ * learners, is published. Members serve clients only from `FEATURE_MIN` on, so lower numbers matter
+ * only where stored entries are applied. An increase above it is the finalization of an upgrade, which
+ * waits for an operator or a timer so that a downgrade is possible until then.
  *
  * Apply may branch only on the cluster's number, never on what the build supports, so that
  * different builds produce the same result for every entry. Give a new feature a number that
@@ -37,14 +37,12 @@ export const Feature = {
   ISOLATION: 8,
   /** The timeline of a continuous backup. */
   ARCHIVE: 9,
-  /** Leaders start epochs, which identify the timeline. The first number that needs finalization. */
+  /** Leaders start epochs, which identify the timeline. */
   EPOCHS: 10,
   /** A recovery skips the revisions that lost writes may have used. */
   REVISION_GAP: 11,
   /** A learner can be a standby. */
   STANDBY: 11,
-  /** Members propose lost writes again, and elect a leader as soon as its connection closes. */
-  FAILOVER: 11,
   /** Clients have sessions of their own. */
   WRITE_IDS: 12,
   /** A recovery skips terms and counts the standbys that it removes. A running leader can start one. */
@@ -58,39 +56,36 @@ export const Feature = {
 /** The highest feature number that this build supports. */
 export const FEATURE_SUPPORTED = 14;
 
-/** The last number of release 356e954. Up to this one, the leader does not wait for finalization. */
-export const AUTOMATIC_FEATURE_MAX = Feature.ARCHIVE;
+/** The number of the previous release. A cluster with a lower one is raised to it before it serves. */
+export const FEATURE_MIN = 14;
 
-export function needsFinalization(feature: number): boolean {
-  return feature > AUTOMATIC_FEATURE_MAX;
+/** What each number above `FEATURE_MIN` enables. `conclavectl upgrade status` shows it. */
+export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map();
+
+/** What prevents the raise to `FEATURE_MIN`. */
+export interface RaiseObstacles {
+  /** The names or URLs of the members that run an older release. */
+  readonly olderMembers: readonly string[];
+  readonly isHeld: boolean;
+  /** Whether `--auto-finalize-after` is `never`. */
+  readonly isManual: boolean;
+  /** The value of `--finalize-upgrade`, or 0. */
+  readonly approvedFeature: number;
 }
 
-/** What each feature that requires finalization enables. `conclavectl upgrade status` shows it. */
-export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map([
-  [Feature.EPOCHS, 'detection of forks, for example after disks were reverted'],
-  [
-    Feature.REVISION_GAP,
-    'revisions that stay unique after a recovery that loses writes, --standby, and failover without errors',
-  ],
-  [Feature.WRITE_IDS, 'writes that a client can repeat on another gateway or member'],
-  [Feature.TERM_GAP, 'terms that keep rising after a recovery, and standbys that return after one'],
-  [
-    Feature.RAFT_FILE_NAMES,
-    'WAL file names that log cleanup jobs do not match, and replicated revocation of certificates',
-  ],
-]);
-
-/**
- * Returns the warning for the restore of a backup with this feature number, or null if the restored cluster
- * has nothing to finalize. Backup files do not record a hold, so it may apply even if there was none.
- */
-export function lostHoldWarning(feature: number): string | null {
-  if (feature === 0 || feature >= FEATURE_SUPPORTED) return null;
-  return (
-    `the backup has feature number ${feature}, and a restore does not keep an upgrade hold, so the cluster ` +
-    'finalizes the upgrade after --auto-finalize-after. To keep a downgrade possible, run ' +
-    '`conclavectl upgrade hold` once the cluster has started'
-  );
+/** Returns why a member must exit instead of raising the number from `feature`, or null if it may. */
+export function refusalToRaise(feature: number, obstacles: RaiseObstacles): string | null {
+  const { olderMembers, isHeld, isManual, approvedFeature } = obstacles;
+  const problem = `this release must raise the cluster's feature number from ${feature} to ${FEATURE_MIN}, which cannot be undone, but`;
+  const needsApproval = (isHeld || isManual) && approvedFeature < FEATURE_MIN;
+  const remedy =
+    'To upgrade, save a backup, stop all servers, and start this release on all of them' +
+    (needsApproval ? `, with --finalize-upgrade=${FEATURE_MIN} on each member` : '') +
+    '. The number is unchanged, so the release that ran before can also start again; see docs/guides/operators/upgrade.md';
+  if (olderMembers.length > 0)
+    return `${problem} an older release is running (${olderMembers.join(', ')}). ${remedy}`;
+  if (!needsApproval) return null;
+  return `${problem} ${isHeld ? 'the upgrade is held' : '--auto-finalize-after is never'}. ${remedy}`;
 }
 
 /** Returns the error message for a build that is too old for the cluster. */

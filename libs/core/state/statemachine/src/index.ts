@@ -9,13 +9,12 @@ export {
   TIMELINE_META_KEY,
 } from './backup/to-etcd-buckets.js';
 export {
-  AUTOMATIC_FEATURE_MAX,
+  FEATURE_MIN,
   FEATURE_SUMMARIES,
   FEATURE_SUPPORTED,
   Feature,
   featureTooLow,
-  lostHoldWarning,
-  needsFinalization,
+  refusalToRaise,
 } from './features.js';
 export {
   type Epoch,
@@ -63,7 +62,6 @@ export {
   GAP_MODES,
   type GapMode,
   REUSED_REVISIONS_WARNING,
-  UNFINALIZED_ADVICE,
   followsUnknownGap,
   revisionBound,
   timeOfBound,

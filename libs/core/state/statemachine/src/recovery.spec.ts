@@ -86,7 +86,7 @@ test('a recovery without a gap still gets a stamp', () => {
   expect([write().revision, member.machine.recoveryStamp]).toEqual([3, BOUND]);
 });
 
-test('before finalization, a recovery stores nothing that the previous release cannot read', () => {
+test('below feature number 11, a recovery stores nothing', () => {
   const { member, publish, write } = recovering({}, Feature.EPOCHS);
   publish(BOUND);
   expect([write().revision, member.machine.recoveryStamp]).toEqual([3, null]);

@@ -21,18 +21,12 @@ import type { Command } from './apply/command.js';
 import { MetaKey, decodeNumbers, encodeNumbers } from './persistence/rows.js';
 import type { V2State } from './v2-state.js';
 
-/**
- * The values of `--revision-gap`. Until an upgrade is finalized, `on` has no effect, because the previous
- * release could not read the gap. `finalize` gives up the downgrade instead.
- */
+/** The values of `--revision-gap`, as flags and stored requests have them. `finalize` means `on`. */
 export const GAP_MODES = ['on', 'off', 'finalize'] as const;
 export type GapMode = (typeof GAP_MODES)[number];
 
 export const REUSED_REVISIONS_WARNING =
   'new writes may get the revisions of lost writes, so client caches and fencing tokens may be wrong';
-export const UNFINALIZED_ADVICE =
-  'the data is from before an upgrade was finalized. Restart all clients that watch or hold locks, ' +
-  'or repeat the recovery with --revision-gap=finalize before they write';
 
 /** These two can never change. The bound has at most 14 digits until the year 2040. */
 const BOUND_START_MS = Date.UTC(2025, 0, 1);

@@ -50,7 +50,7 @@ import { Applier } from './apply/applier.js';
 import type { ArchiveTimelineView } from './archive-timeline.js';
 import { type TimelineView, epochOf } from './timeline.js';
 import { type ComponentOptions, StateComponents } from './components.js';
-import { FEATURE_SUPPORTED, Feature, featureTooLow } from './features.js';
+import { FEATURE_MIN, FEATURE_SUPPORTED, Feature, featureTooLow } from './features.js';
 import { loadState } from './persistence/load-state.js';
 import { type DecodedEntry, decodeEntryRequest, requireDecodable } from './apply/decoded-entry.js';
 import { EMPTY_CONF_STATE, MetaKey, STATE_FORMAT, encodeNumbers } from './persistence/rows.js';
@@ -73,7 +73,7 @@ import { V2IndexOnly, type V2State, V2_UNSUPPORTED } from './v2-state.js';
 /** Local settings. They do not affect apply results. */
 export interface StateMachineOptions extends ComponentOptions {
   readonly store: Partial<KvOptions>;
-  /** Defaults to `FEATURE_SUPPORTED`. Tests lower it to simulate an older build. */
+  /** Defaults to `FEATURE_SUPPORTED`. Tests change it to simulate another build. */
   readonly featureSupported?: number;
 }
 
@@ -204,6 +204,10 @@ export class StateMachine implements Machine {
 
   get recoveryStamp(): number | null {
     return this.#feature >= Feature.REVISION_GAP ? this.#parts.recovery.stamp : null;
+  }
+
+  get featureMin(): number {
+    return Math.min(FEATURE_MIN, this.featureSupported);
   }
 
   get feature(): number {

@@ -177,6 +177,8 @@ export interface Machine {
   readonly feature: number;
   /** The highest feature number that this build supports. */
   readonly featureSupported: number;
+  /** The lowest feature number at which this build serves clients. */
+  readonly featureMin: number;
   readonly upgrade: UpgradeView;
   readonly clusterVersion: string;
   readonly importPhase: ImportPhase;

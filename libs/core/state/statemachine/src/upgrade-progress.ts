@@ -2,17 +2,15 @@
  * The progress of an upgrade that is not finalized: whether an operator has held it, and how long each
  * member has run the new release (ADR 7).
  *
- * Members send their reports in `FeatureSet` entries with the number 0, which change nothing in any
- * release. Release 356e954 ignores the report and this row, so the row can differ between members. It
- * therefore never affects the result of an entry and is not part of the state hash. It only determines
- * when a leader proposes finalization.
+ * Members send their reports in `FeatureSet` entries with the number 0. Stored states may lack the row
+ * although their log had reports, so it can differ between members. It therefore never affects the
+ * result of an entry and is not part of the state hash. It only determines when a leader proposes.
  *
- * A member may have missed a hold while it ran the old release. Every report repeats the hold, and the
- * start of any member invalidates all reports, so a leader learns of the hold before it can finalize.
+ * Every report repeats the hold, and the start of any member invalidates all reports, so a leader
+ * learns of a hold before it can finalize.
  */
 import type { EngineOp, EngineRow } from '@conclave/base';
 import { type UpgradeReport, UpgradeRow } from '@conclave/wire';
-import { AUTOMATIC_FEATURE_MAX, needsFinalization } from './features.js';
 import { MetaKey } from './persistence/rows.js';
 
 interface MemberSupport {
@@ -24,7 +22,7 @@ interface MemberSupport {
 
 export type UpgradeView = Pick<
   UpgradeProgress,
-  'target' | 'isPending' | 'isHeld' | 'remainingMs' | 'automaticFeature' | 'reportOf' | 'isCurrent'
+  'target' | 'isPending' | 'isHeld' | 'remainingMs' | 'isDue' | 'reportOf' | 'isCurrent'
 >;
 
 export interface UpgradeProgressPorts {
@@ -75,14 +73,9 @@ export class UpgradeProgress {
     }, 0);
   }
 
-  /** The highest feature number that a leader may propose without an operator or the `absent` members. */
-  automaticFeature(absent: readonly MemberSupport[] = []): number {
-    const { featureSupported, members } = this.#ports;
-    const present = members().filter((member) => !absent.includes(member));
-    const common = present.reduce((least, m) => Math.min(least, m.feature), featureSupported);
-    if (!this.isPending) return common;
-    const isDue = this.remainingMs === 0 && members().every(({ id }) => this.#current.has(id));
-    return isDue ? common : Math.min(common, AUTOMATIC_FEATURE_MAX);
+  /** Whether a leader may finalize the upgrade without an operator. */
+  get isDue(): boolean {
+    return this.remainingMs === 0 && this.#ports.members().every(({ id }) => this.#current.has(id));
   }
 
   reportOf(id: bigint): UpgradeReport | null {
@@ -120,7 +113,7 @@ export class UpgradeProgress {
 
   /** Call this after the cluster's feature number has increased. */
   featureRaised(): void {
-    if (!needsFinalization(this.#ports.feature())) return;
+    if (this.isHeld) return;
     this.reset();
     this.#dirty = true;
   }

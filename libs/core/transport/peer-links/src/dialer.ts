@@ -41,10 +41,9 @@ import {
   CLIENT_ADDRESSES_HEADER,
   LINK_VERSION_HEADER,
   LINK_VERSION_MAX,
-  LinkVersion,
-  legacyVersion,
+  MISSING_HEADER_ADVICE,
+  UNSUPPORTED_MEMBER,
   negotiatedVersion,
-  withTimelineIfSupported,
 } from './link-version.js';
 import { readSettingsHeaders } from './member-settings.js';
 import type { LinkOptions } from './options.js';
@@ -97,6 +96,8 @@ export interface DialerEvents {
   refused(code: RefusalCode, text: string, timeline?: TimelineStamp): void;
   /** The connection attempt failed. */
   failed(text: string): void;
+  /** A listener runs a release that is not supported, and has not identified itself. */
+  unsupported?(): void;
 }
 
 /** A connection attempt to one URL. */
@@ -276,6 +277,11 @@ export class Dialer {
     ws.once('upgrade', (response) => (received = response.headers));
     ws.once('open', () => {
       if (this.#connecting !== ws) return ws.terminate();
+      if (negotiatedVersion(received) === null) {
+        fail(new Error(`${UNSUPPORTED_MEMBER}. ${MISSING_HEADER_ADVICE}`));
+        ws.terminate();
+        return this.#events.unsupported?.();
+      }
       ws.off('error', fail);
       this.#handshake(ws, socket, attempt, received);
     });
@@ -285,7 +291,7 @@ export class Dialer {
   #handshake(ws: WebSocket, stream: Socket, attempt: Attempt, headers: IncomingHttpHeaders): void {
     const version = negotiatedVersion(headers);
     const socket = awaitHandshake(ws, { ...this.#options, stream, version }, this.#ports, {
-      message: (bytes) => this.#onHelloResponse(socket, bytes, attempt, version),
+      message: (bytes) => this.#onHelloResponse(socket, bytes, attempt),
       closed: (reason) => {
         if (this.#connecting !== ws) return;
         this.#connecting = null;
@@ -294,15 +300,10 @@ export class Dialer {
     });
     socket.needsClientAddresses = headers[CLIENT_ADDRESSES_HEADER] === 'true';
     socket.memberSettings = readSettingsHeaders(headers);
-    socket.send(encodeLinkFrames([withTimelineIfSupported(this.#target.hello(), version)]));
+    socket.send(encodeLinkFrames([this.#target.hello()]));
   }
 
-  #onHelloResponse(
-    socket: FrameSocket,
-    bytes: Uint8Array,
-    attempt: Attempt,
-    version: number | null,
-  ): void {
+  #onHelloResponse(socket: FrameSocket, bytes: Uint8Array, attempt: Attempt): void {
     const { url, race } = attempt;
     const response = readHelloResponse(bytes);
     this.#connecting = null;
@@ -313,7 +314,6 @@ export class Dialer {
       const mayRepeat = ++attempt.wrongListeners < WRONG_LISTENERS_MAX;
       return race.next(error, mayRepeat ? this.#target.sharedHosts?.() : []);
     }
-    socket.linkVersion = version ?? legacyVersion(response.feature);
     const owner = this.#events.up(socket, response, url);
     if (typeof owner === 'string') {
       socket.close(owner);
@@ -327,9 +327,7 @@ export class Dialer {
       if (fields.path !== '/raft/snapshot') this.#recheck = this.#startRecheck(response);
     }
     this.#endAttempt();
-    if (socket.linkVersion >= LinkVersion.STATE_FILES) {
-      socket.onText = (text) => this.#ports.addresses?.learn(text);
-    }
+    socket.onText = (text) => this.#ports.addresses?.learn(text);
     this.#logOnce.reset();
     this.#failingSinceMs = null;
     // The first URL is the most likely to work, so the next attempt starts there.

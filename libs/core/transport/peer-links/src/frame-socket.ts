@@ -10,7 +10,6 @@ import type { Clock, Probe, ProbeSeries } from '@conclave/base';
 import type { FrameSocketEvents, MessageSocket, SocketEnd } from '@conclave/call-mux';
 import { type ClientOptions, WebSocket } from 'ws';
 import { startBeat } from './beat.js';
-import { LinkVersion } from './link-version.js';
 import type { MemberSettings } from './member-settings.js';
 import { CHECKSUM_BYTES, CHECKSUM_MISMATCH, MessageChecksums } from './message-checksums.js';
 
@@ -79,8 +78,8 @@ export class FrameSocket implements MessageSocket {
   onText: ((text: string) => void) | null = null;
   /** Counts the bytes sent. */
   sentBytes: ProbeSeries | null = null;
-  /** The negotiated protocol version. It is set when the handshake of a link completes. */
-  linkVersion: number = LinkVersion.BASE;
+  /** The negotiated protocol version of a link. Null if the other end's release is not supported. */
+  linkVersion: number | null = null;
   /** The release of a gateway that dialed this connection, if it sent one. */
   release = { version: '', commit: '' };
   /** The member that accepted this connection sent `CLIENT_ADDRESSES_HEADER`. */
@@ -259,7 +258,8 @@ export function awaitHandshake(
       events.closed(reason, end);
     },
   });
-  if ((options.version ?? 0) >= LinkVersion.CHECKSUMS)
+  socket.linkVersion = options.version;
+  if (options.version !== null)
     socket.useChecksums(() => probe.count('conclave_link_checksum_errors_total'));
   return socket;
 }

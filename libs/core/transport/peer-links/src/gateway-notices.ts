@@ -2,8 +2,7 @@
  * Notifies a member of conditions that only a gateway can detect, so that health checks find them
  * without connecting to each gateway.
  *
- * A notice is a call without messages, which stays open for as long as it applies. A member of an
- * earlier release ends the call with UNIMPLEMENTED, so it needs no link version.
+ * A notice is a call without messages, which stays open for as long as it applies.
  */
 import type { CallHandler, Channel, ClientCall, ServerCall } from '@conclave/base';
 

@@ -4,12 +4,12 @@ import { NO_PROBE, type ServerCallEvents, Status } from '@conclave/base';
 import { validateHello } from '@conclave/member';
 import { until } from '@conclave/testkit/until';
 import { type Hello, LINK_FORMAT, type LinkFrame, encodeLinkFrames } from '@conclave/wire';
-import { WebSocket } from 'ws';
 import type { FrameSocketEvents } from './frame-socket.js';
 import { LinkHost } from './link-host.js';
 import { LinkServer } from './link-server.js';
 import { PeerLinks } from './peer-links.js';
 import { Loopback, TEST_OPTIONS, identity, testPorts } from './testing/loopback.js';
+import { type RawLink, openRawLink } from './testing/raw-link.js';
 
 const SELF = identity(2n);
 const MASKED = 0x80;
@@ -53,6 +53,7 @@ class TestServer {
     this.peers = new PeerLinks(this.options, ports, {
       messages() {},
       receiving() {},
+      releaseSeen() {},
       unreachable() {},
       closed() {},
       connected() {},
@@ -115,13 +116,7 @@ function frame(first: number, payload: Uint8Array, announced = payload.length): 
   return Uint8Array.from([...header, 0, 0, 0, 0, ...payload]);
 }
 
-async function dial(path: string): Promise<{ ws: WebSocket; closed: Promise<string> }> {
-  const ws = new WebSocket(`ws://127.0.0.1:${target.loopback.port}${path}`);
-  ws.on('error', () => {});
-  const closed = new Promise<string>((done) => {
-    ws.once('close', (_code, reason) => done(reason.toString()));
-  });
-  await new Promise((done) => ws.once('open', done));
+function dial(path: string): Promise<RawLink> {
   const isGateway = path === '/link';
   const hello: Hello = {
     type: 'hello',
@@ -135,9 +130,7 @@ async function dial(path: string): Promise<{ ws: WebSocket; closed: Promise<stri
     name: 'x',
     peerURLs: [],
   };
-  ws.send(encodeLinkFrames([hello]));
-  await new Promise((done) => ws.once('message', done));
-  return { ws, closed };
+  return openRawLink(target.loopback.url + path, hello);
 }
 
 test('closes a connection that sends no hello within the timeout', async () => {
@@ -243,14 +236,14 @@ const BAD_CALLS: [string, LinkFrame[]][] = [
 ];
 
 test.each(BAD_CALLS)('closes the link on %s', async (_what, frames) => {
-  const { ws, closed } = await dial('/link');
-  ws.send(encodeLinkFrames(frames));
+  const { send, closed } = await dial('/link');
+  send(encodeLinkFrames(frames));
   await closed;
 });
 
 test('ignores frames for unknown calls', async () => {
-  const { ws } = await dial('/link');
-  ws.send(
+  const { ws, send } = await dial('/link');
+  send(
     encodeLinkFrames([
       { type: 'cancel', callId: 4 },
       { type: 'credit', callId: 5, bytes: 9 },
@@ -265,14 +258,14 @@ test('ignores frames for unknown calls', async () => {
 });
 
 test('stays responsive after many opened and cancelled calls', async () => {
-  const { ws } = await dial('/link');
+  const { ws, send } = await dial('/link');
   for (let i = 0; i < 20; i++) {
     const frames: LinkFrame[] = [];
     for (let callId = 1; callId <= 1_000; callId++) {
       frames.push({ type: 'open', callId, method: '/x', metadata: new Map(), timeoutMs: null });
       frames.push({ type: 'cancel', callId });
     }
-    ws.send(encodeLinkFrames(frames));
+    send(encodeLinkFrames(frames));
   }
   const pong = new Promise((done) => ws.once('pong', done));
   ws.ping();
@@ -285,7 +278,7 @@ test.each([
   ['a frame cut short', Uint8Array.of(1, 0, 0, 0)],
   ['a link frame', encodeLinkFrames([{ type: 'ping', token: 1 }])],
 ])('closes a /raft link on %s', async (_what, bytes) => {
-  const { ws, closed } = await dial('/raft');
-  ws.send(bytes);
+  const { send, closed } = await dial('/raft');
+  send(bytes);
   await closed;
 });

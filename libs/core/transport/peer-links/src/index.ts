@@ -15,7 +15,9 @@ export { SnapshotLinks } from './snapshot-links.js';
 export { whenDrained } from './drain.js';
 export {
   COMMIT_HEADER,
-  LEGACY_UNARY_FEATURE,
-  LinkVersion,
+  LINK_VERSION_HEADER,
+  LINK_VERSION_MAX,
   RELEASE_HEADER,
+  isOlderVersion,
+  negotiatedVersion,
 } from './link-version.js';

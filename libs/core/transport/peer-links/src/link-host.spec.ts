@@ -25,7 +25,7 @@ test('an idle member sends half of the heartbeats, but reports a change at once'
     jest.advanceTimersByTime(ms);
     return reports;
   };
-  const socket = { send, bufferedBytes: 0, linkVersion: 1 } as FrameSocket;
+  const socket = { send, bufferedBytes: 0 } as FrameSocket;
   host.accepted(socket, memberHello(identity(2n), 1n), '');
   expect([10, 250, 250].map(reportsIn)).toEqual([1, 1, 1]);
   isIdle = true;
@@ -36,7 +36,7 @@ test('an idle member sends half of the heartbeats, but reports a change at once'
   expect([250, 250].map(reportsIn)).toEqual([1, 1]);
 });
 
-test('priorities are sent once per change and link, and never on a link of version 9', () => {
+test('priorities are sent once per change and link', () => {
   const state = { term: 1, leaderId: 1n, appliedTerm: 1, appliedIndex: 1, members: [] };
   const high: PriorityTable = [{ prefix: toByteString(Uint8Array.of(97, 255)), priority: 'high' }];
   let priorities: PriorityTable = [];
@@ -45,24 +45,23 @@ test('priorities are sent once per change and link, and never on a link of versi
     handler: { open: (call) => rejectCall(call, Status.UNIMPLEMENTED, '') },
     members: () => ({ type: 'members', ...state, priorities }),
   });
-  const connect = (linkVersion: number): (PriorityTable | null)[] => {
+  const connect = (): (PriorityTable | null)[] => {
     const reports: (PriorityTable | null)[] = [];
     const send = (bytes: Uint8Array): void => {
       for (const frame of decodeLinkFrames(bytes))
         if (frame.type === 'members') reports.push(frame.priorities ?? null);
     };
-    const socket = { send, bufferedBytes: 0, linkVersion } as FrameSocket;
+    const socket = { send, bufferedBytes: 0 } as FrameSocket;
     host.accepted(socket, memberHello(identity(2n), 1n), '');
     return reports;
   };
-  const [released, current] = [connect(9), connect(10)];
+  const current = connect();
   jest.advanceTimersByTime(260);
   priorities = high;
   jest.advanceTimersByTime(500);
-  const later = connect(10);
+  const later = connect();
   priorities = [];
   jest.advanceTimersByTime(500);
   expect(current).toEqual([[], null, high, null, [], null]);
   expect(later).toEqual([high, [], null]);
-  expect(released).toEqual(current.map(() => null));
 });

@@ -20,7 +20,6 @@ import type { LinkPorts } from './dialer.js';
 import { whenDrained } from './drain.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
 import { Notice, type NoticeFields, withNotice } from './gateway-notices.js';
-import { LinkVersion, withTimelineIfSupported } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 
 export interface LinkHostPorts extends LinkPorts {
@@ -34,8 +33,7 @@ export interface LinkHostPorts extends LinkPorts {
 export class LinkHost {
   readonly #options: LinkOptions;
   readonly #ports: LinkHostPorts;
-  /** The protocol version of each link. */
-  readonly #links = new Map<MuxServer, number>();
+  readonly #links = new Set<MuxServer>();
   readonly #gateways = new Map<MuxServer, Omit<GatewayLink, 'connectedMs'> & { sinceMs: number }>();
   readonly #certificates = new WeakMap<MuxServer, NoticeFields>();
   /** The state that was last reported on each link. Its tables are sent again only if they change. */
@@ -101,17 +99,15 @@ export class LinkHost {
       () => this.#onLinkClosed(link),
       LINK_CALLS_PORTS,
     );
-    if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) link.allowUnary();
-    if (socket.linkVersion >= LinkVersion.STATE_FILES) link.allowLengths();
-    if (socket.linkVersion >= LinkVersion.AUTH_STATE) link.allowLargeRequests();
-    this.#links.set(link, socket.linkVersion);
+    link.useLinkFrames();
+    this.#links.add(link);
     const { clock } = this.#ports;
     if (hello.role === 'gateway') {
       const gateway = { instance: hello.incarnation, name: hello.name, address, ...socket.release };
       this.#gateways.set(link, { ...gateway, ignoresMember: false, sinceMs: clock.monotonicMs() });
     }
     this.#beat ??= startBeat(clock, this.#options.reportMs, () => this.#heartbeat());
-    this.#report(link, socket.linkVersion, this.#ports.members());
+    this.#report(link, this.#ports.members());
     return link;
   }
 
@@ -137,37 +133,37 @@ export class LinkHost {
   }
 
   #broadcast(frame: MembersFrame): void {
-    for (const [link, version] of this.#links) this.#report(link, version, frame);
+    for (const link of this.#links) this.#report(link, frame);
   }
 
-  #report(link: MuxServer, version: number, latest: MembersFrame): void {
+  #report(link: MuxServer, latest: MembersFrame): void {
     const previous = this.#reported.get(link);
     this.#reported.set(link, latest);
-    const ifNew = <K extends keyof MembersFrame>(field: K, since: number) =>
-      version >= since && previous?.[field] !== latest[field] ? latest[field] : undefined;
+    const ifNew = <K extends keyof MembersFrame>(field: K) =>
+      previous?.[field] !== latest[field] ? latest[field] : undefined;
     const frame = {
       ...latest,
-      priorities: ifNew('priorities', LinkVersion.PRIORITIES),
-      revocations: ifNew('revocations', LinkVersion.REVOCATIONS),
+      priorities: ifNew('priorities'),
+      revocations: ifNew('revocations'),
     };
-    link.pushMembers(forVersion(this.#isDraining ? { ...frame, leaderId: 0n } : frame, version));
+    link.pushMembers(this.#isDraining ? { ...frame, leaderId: 0n } : frame);
   }
 
   /**
-   * Reports from now on that this member has no leader, so that gateways of any release send their
+   * Reports from now on that this member has no leader, so that gateways send their
    * calls elsewhere. Calls `done` when the unary calls have finished, because a gateway cannot retry
    * all of them. It resumes streams on another member.
    */
   drain(timeoutMs: number, done: () => void): void {
     this.#isDraining = true;
     this.changed();
-    for (const link of this.#links.keys()) link.ping();
-    whenDrained(() => [...this.#links.keys()].every((link) => link.isSettled), timeoutMs, done);
+    for (const link of this.#links) link.ping();
+    whenDrained(() => [...this.#links].every((link) => link.isSettled), timeoutMs, done);
   }
 
   close(reason: string): void {
     this.#beat?.stop();
-    for (const link of [...this.#links.keys()]) link.close(reason);
+    for (const link of [...this.#links]) link.close(reason);
   }
 }
 
@@ -180,12 +176,4 @@ function memoryGauge(probe: Probe, gateway: string): (fields: NoticeFields) => v
     labels = fields && { gateway, kind: fields['kind'] ?? '', owner: fields['owner'] ?? '' };
     if (labels !== null) probe.gauge(name, Number(fields?.['ratio']), labels);
   };
-}
-
-function forVersion(latest: MembersFrame, version: number): MembersFrame {
-  if (version >= LinkVersion.AUTH_STATE) return latest;
-  const frame = { ...latest, isAuthEnabled: undefined };
-  if (version >= LinkVersion.PROVISIONAL_IDS) return frame;
-  const known = withTimelineIfSupported({ ...frame, recoveryStamp: undefined }, version);
-  return version >= LinkVersion.STATE_FILES ? known : { ...known, commitDelayMs: 0 };
 }

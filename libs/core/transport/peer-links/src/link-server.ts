@@ -31,11 +31,13 @@ import {
   CLIENT_ADDRESSES_HEADER,
   COMMIT_HEADER,
   LINK_VERSION_HEADER,
-  LinkVersion,
+  MISSING_HEADER_ADVICE,
   RELEASE_HEADER,
-  legacyVersion,
+  UNSUPPORTED_GATEWAY,
+  UNSUPPORTED_MEMBER,
+  UNSUPPORTED_RELEASE,
+  isOlderVersion,
   negotiatedVersion,
-  withTimelineIfSupported,
 } from './link-version.js';
 import { type MemberSettings, settingsHeaders } from './member-settings.js';
 import { CHECKSUM_BYTES } from './message-checksums.js';
@@ -56,6 +58,10 @@ export interface LinkServerPorts extends Pick<
    * new incarnation is persisted first.
    */
   admit(hello: Hello, path: LinkPath, done: (reason: RefusalReason | null) => void): void;
+  /** Called for each `hello` of a member of this cluster, even if it is refused. */
+  releaseSeen?(memberId: bigint, isOlder: boolean): void;
+  /** Resolves to true if this admitted member is found to run `UNSUPPORTED_RELEASE`. Never rejects. */
+  runsUnsupportedRelease?(memberId: bigint): Promise<boolean>;
   /** Takes ownership of a connection after the handshake response has been sent. */
   accepted(socket: FrameSocket, hello: Hello, path: LinkPath, peer: string): FrameSocketEvents;
 }
@@ -147,7 +153,6 @@ export class LinkServer {
         hasHello = true;
         const hello = readHello(bytes);
         if (!('type' in hello)) return this.#refuse(socket, hello, path, peer);
-        socket.linkVersion = version ?? legacyVersion(hello.feature);
         this.#hello(socket, hello, path, peer);
       },
       closed: (reason, end) => this.#closedBy(socket, reason, end, path, peer),
@@ -157,7 +162,7 @@ export class LinkServer {
   }
 
   #hello(socket: FrameSocket, hello: Hello, path: LinkPath, peer: string): void {
-    this.#ports.admit(hello, path, (reason) => {
+    this.#admit(socket, hello, path, (reason) => {
       if (socket.isClosed) return;
       if (this.#closed) {
         reason = { code: 'stopping', text: 'the member is stopping' };
@@ -178,17 +183,38 @@ export class LinkServer {
     });
   }
 
+  /** An unsupported release may still serve the cluster, so its refusal must not make it exit. */
+  #admit(
+    { linkVersion, release }: FrameSocket,
+    hello: Hello,
+    path: LinkPath,
+    done: (reason: RefusalReason | null) => void,
+  ): void {
+    const ports = this.#ports;
+    const isMember = hello.role === 'member';
+    const isOlder = isOlderVersion(linkVersion);
+    if (isMember && hello.clusterId === ports.identity().clusterId)
+      ports.releaseSeen?.(hello.from, isOlder);
+    const code = 'unknown-format';
+    const text = isMember ? UNSUPPORTED_MEMBER : UNSUPPORTED_GATEWAY;
+    if (linkVersion === null) return done({ code, text: `${text}. ${MISSING_HEADER_ADVICE}` });
+    if (release.version === UNSUPPORTED_RELEASE) return done({ code, text });
+    ports.admit(hello, path, (reason) => {
+      if (reason !== null || !isOlder || path !== '/raft' || !ports.runsUnsupportedRelease)
+        return done(reason);
+      void ports.runsUnsupportedRelease(hello.from).then((is) => done(is ? { code, text } : null));
+    });
+  }
+
   /** Records and reports addresses for an admitted connection. Returns its cleanup function. */
   #shareAddresses(socket: FrameSocket, hello: Hello, path: LinkPath, peer: string): () => void {
     const { addresses } = this.#ports;
     if (addresses === undefined || path === '/raft/snapshot') return () => undefined;
     const release = path === '/raft' ? addresses.connectedFrom(hello.peerURLs, hostOf(peer)) : null;
-    if (socket.linkVersion >= LinkVersion.STATE_FILES) this.#subscribers.add(socket);
+    this.#subscribers.add(socket);
     const text = addresses.encodeConnected();
     if (text !== null) {
-      for (const to of release === null ? [socket] : this.#subscribers) {
-        if (this.#subscribers.has(to)) to.sendText(text);
-      }
+      for (const to of release === null ? [socket] : this.#subscribers) to.sendText(text);
     }
     return () => {
       this.#subscribers.delete(socket);
@@ -221,8 +247,7 @@ export class LinkServer {
     const cause = `${reason.code} ${path} ${hostOf(peer)}`;
     const fields = { 'remote-peer': peer, path, code: reason.code, error: reason.text };
     this.#logOnce.log(cause, 'warn', 'rejected peer or gateway connection', fields);
-    const refusal = { ...reason, type: 'refusal' } as const;
-    socket.send(encodeLinkFrames([withTimelineIfSupported(refusal, socket.linkVersion)]));
+    socket.send(encodeLinkFrames([{ ...reason, type: 'refusal' }]));
     this.#sockets.delete(socket);
     socket.setEvents(IGNORED);
     socket.close(reason.code);

@@ -1,5 +1,4 @@
 import type { AddressInfo } from 'node:net';
-import { Status, rejectCall } from '@conclave/base';
 import { until } from '@conclave/testkit/until';
 import {
   type Hello,
@@ -10,46 +9,44 @@ import {
 } from '@conclave/wire';
 import { WebSocket, WebSocketServer } from 'ws';
 import { Dialer } from './dialer.js';
-import { LinkHost } from './link-host.js';
 import { LinkServer } from './link-server.js';
-import { LINK_VERSION_HEADER, withTimelineIfSupported } from './link-version.js';
-import { MessageChecksums } from './message-checksums.js';
+import { LINK_VERSION_HEADER, RELEASE_HEADER } from './link-version.js';
+import { CHECKSUM_BYTES, MessageChecksums } from './message-checksums.js';
 import { Loopback, TEST_OPTIONS, identity, testPorts } from './testing/loopback.js';
 
 const IGNORED = { message() {}, drained() {}, closed() {} };
+const MEMBER = memberHello(identity(2n), 1n);
+const GATEWAY: Hello = { ...MEMBER, role: 'gateway', from: 0n };
 
-/** `header` and `feature` are what the other end sends. */
-const CASES = [
-  { other: 'release e6a71f5', header: undefined, feature: 2, version: 1 },
-  { other: 'release 8a0dfd4', header: undefined, feature: 6, version: 2 },
-  { other: 'version 1 with a high feature number', header: '1', feature: 7, version: 1 },
-  { other: 'version 2 with a low feature number', header: '2', feature: 1, version: 2 },
-  { other: 'release 0.5.0', header: '9', feature: 7, version: 9 },
-  { other: 'a future version', header: '99', feature: 7, version: 10 },
-  { other: 'an invalid header', header: 'x', feature: 2, version: 1 },
+/** `header` is what the other end sends. */
+const SUPPORTED = [
+  { header: '10', version: 10, isOlder: true },
+  { header: '11', version: 11, isOlder: false },
+  { header: '99', version: 11, isOlder: false },
 ];
+const UNSUPPORTED = [{ header: undefined }, { header: '9' }, { header: 'x' }];
 
-function firstMessage(frame: LinkFrame, version: number): Uint8Array {
-  const bytes = encodeLinkFrames([frame]);
-  return version < 10 ? bytes : new MessageChecksums().append(bytes);
-}
+const withChecksum = (frame: LinkFrame): Uint8Array =>
+  new MessageChecksums().append(encodeLinkFrames([frame]));
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
 
-test.each(CASES)('a listener uses version $version with $other', async (expected) => {
-  const { header, feature, version } = expected;
-  const versions: number[] = [];
+/** Returns the listener's version header and first frame, and what it reported of the dialer's release. */
+async function connect(
+  hello: Hello,
+  given: { header: string | undefined; release?: string; isRecognized?: boolean },
+) {
+  const seen: unknown[] = [];
   const server = new LinkServer(TEST_OPTIONS, {
     ...testPorts(),
     identity: () => identity(1n),
     admit: (_hello, _path, done) => done(null),
-    accepted(socket) {
-      versions.push(socket.linkVersion);
-      return IGNORED;
-    },
+    releaseSeen: (id, isOlder) => seen.push({ id, isOlder }),
+    runsUnsupportedRelease: () => Promise.resolve(given.isRecognized === true),
+    accepted: () => IGNORED,
   });
   const loopback = new Loopback(() => server);
   cleanups.push(
@@ -57,100 +54,102 @@ test.each(CASES)('a listener uses version $version with $other', async (expected
     () => server.close('test finished'),
   );
   await loopback.listen();
-  const headers = header === undefined ? {} : { [LINK_VERSION_HEADER]: header };
-  const ws = new WebSocket(`ws://127.0.0.1:${loopback.port}/link`, { headers });
-  let responded: unknown;
+  const headers = {
+    ...(given.header && { [LINK_VERSION_HEADER]: given.header }),
+    ...(given.release && { [RELEASE_HEADER]: given.release }),
+  };
+  const path = hello.role === 'member' ? '/raft' : '/link';
+  const ws = new WebSocket(`ws://127.0.0.1:${loopback.port}${path}`, { headers });
+  let version: unknown;
   ws.on('error', () => {});
-  ws.on('upgrade', (response) => (responded = response.headers[LINK_VERSION_HEADER]));
-  ws.on('open', () =>
-    ws.send(firstMessage(memberHello({ ...identity(2n), feature }, 1n), version)),
-  );
-  await until(() => versions.length > 0);
-  expect(versions).toEqual([version]);
-  expect(responded).toBe(Number(header) > 0 ? String(version) : undefined);
+  ws.on('upgrade', (response) => (version = response.headers[LINK_VERSION_HEADER]));
+  ws.on('open', () => ws.send(version ? withChecksum(hello) : encodeLinkFrames([hello])));
+  const bytes = await new Promise<Buffer>((resolve) => ws.once('message', resolve));
+  const [frame] = decodeLinkFrames(version ? bytes.subarray(0, -CHECKSUM_BYTES) : bytes);
+  return { version, frame, seen };
+}
+
+/** An unsupported release logs this code and dials again. Some other codes would make it exit. */
+const refusal = (steps: string) => ({
+  type: 'refusal',
+  code: 'unknown-format',
+  text: expect.stringContaining(steps),
 });
 
-test.each(CASES)('a dialer uses version $version with $other', async (expected) => {
-  const { header, feature, version } = expected;
-  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
-  cleanups.push(() => server.close());
-  let offered: unknown;
-  server.on('headers', (headers, request) => {
-    offered = request.headers[LINK_VERSION_HEADER];
-    if (header !== undefined) headers.push(`${LINK_VERSION_HEADER}: ${header}`);
+describe('a listener', () => {
+  test.each(SUPPORTED)('accepts version $header', async ({ header, version, isOlder }) => {
+    expect(await connect(MEMBER, { header })).toMatchObject({
+      version: String(version),
+      frame: { type: 'hello-answer' },
+      seen: [{ id: 2n, isOlder }],
+    });
   });
-  const response = firstMessage({ type: 'hello-answer', ...identity(1n), feature }, version);
-  server.on('connection', (ws) => ws.once('message', () => ws.send(response)));
-  await new Promise((resolve) => server.once('listening', resolve));
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const hello = (): Hello => memberHello(identity(2n), 1n);
-  const target = { label: 'm1', path: '/link', payloadBytesMax: 1_000, hello };
-  const versions: number[] = [];
-  const dialer = new Dialer(TEST_OPTIONS, testPorts(), target, [url], {
-    up(socket) {
-      versions.push(socket.linkVersion);
-      return IGNORED;
-    },
-    refused() {},
-    failed() {},
+
+  test.each(UNSUPPORTED)('refuses version $header with the steps', async (given) => {
+    expect(await connect(MEMBER, given)).toEqual({
+      version: undefined,
+      frame: refusal('save a backup, stop all servers'),
+      seen: [{ id: 2n, isOlder: true }],
+    });
+    const gateway = await connect(GATEWAY, given);
+    expect(gateway).toMatchObject({ frame: refusal('upgrade the gateway'), seen: [] });
   });
-  cleanups.push(() => dialer.close('test finished'));
-  await until(() => versions.length > 0);
-  expect([offered, versions]).toEqual(['10', [version]]);
+
+  test('does not report an older member of another cluster', async () => {
+    const { seen } = await connect({ ...MEMBER, clusterId: 8n }, { header: '9' });
+    expect(seen).toEqual([]);
+  });
+
+  test('distinguishes the two releases that have version 10', async () => {
+    const frameFor = async (hello: Hello, given: object) =>
+      (await connect(hello, { header: '10', ...given })).frame;
+    expect(await frameFor(GATEWAY, { release: '0.6.0' })).toEqual(refusal('upgrade the gateway'));
+    expect(await frameFor(GATEWAY, { release: '0.7.0' })).toMatchObject({ type: 'hello-answer' });
+    expect(await frameFor(MEMBER, { isRecognized: true })).toEqual(refusal('stop all servers'));
+  });
 });
 
-test.each([
-  { header: '2', commitDelayMs: undefined },
-  { header: '3', commitDelayMs: 200 },
-])(
-  'version $header receives the disk latency $commitDelayMs',
-  async ({ header, commitDelayMs }) => {
-    const state = { term: 1, leaderId: 1n, appliedTerm: 1, appliedIndex: 1, members: [] };
-    const host = new LinkHost(TEST_OPTIONS, {
-      ...testPorts(),
-      handler: { open: (call) => rejectCall(call, Status.UNIMPLEMENTED, '') },
-      members: () => ({ type: 'members', ...state, commitDelayMs: 200 }),
+describe('a dialer', () => {
+  async function dial(header: string | undefined) {
+    const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
+    cleanups.push(() => server.close());
+    const result = { offered: '', version: 0, failure: '', isUnsupported: false, hellos: 0 };
+    server.on('headers', (headers, request) => {
+      result.offered = String(request.headers[LINK_VERSION_HEADER]);
+      if (header !== undefined) headers.push(`${LINK_VERSION_HEADER}: ${header}`);
     });
-    const server = new LinkServer(TEST_OPTIONS, {
-      ...testPorts(),
-      identity: () => identity(1n),
-      admit: (_hello, _path, done) => done(null),
-      accepted: (socket, hello, _path, peer) => host.accepted(socket, hello, peer),
-    });
-    const loopback = new Loopback(() => server);
-    cleanups.push(
-      () => loopback.close(),
-      () => server.close('test finished'),
-      () => host.close('test finished'),
+    server.on('connection', (ws) =>
+      ws.once('message', () => {
+        result.hellos++;
+        ws.send(withChecksum({ type: 'hello-answer', ...identity(1n) }));
+      }),
     );
-    await loopback.listen();
-    const headers = { [LINK_VERSION_HEADER]: header };
-    const ws = new WebSocket(`ws://127.0.0.1:${loopback.port}/link`, { headers });
-    const reports: LinkFrame[] = [];
-    ws.on('error', () => {});
-    ws.on('message', (bytes: Buffer) => {
-      reports.push(...decodeLinkFrames(bytes).filter(({ type }) => type === 'members'));
+    await new Promise((resolve) => server.once('listening', resolve));
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const target = { label: 'm1', path: '/link', payloadBytesMax: 1_000, hello: () => MEMBER };
+    const dialer = new Dialer(TEST_OPTIONS, testPorts(), target, [url], {
+      up(socket) {
+        result.version = socket.linkVersion ?? 0;
+        return IGNORED;
+      },
+      refused() {},
+      failed: (text) => (result.failure = text),
+      unsupported: () => (result.isUnsupported = true),
     });
-    ws.on('open', () => ws.send(encodeLinkFrames([memberHello(identity(2n), 1n)])));
-    // The first report is sent on connect, and the second as a heartbeat.
-    await until(() => reports.length >= 2);
-    for (const report of reports)
-      expect(report).toEqual({ type: 'members', ...state, commitDelayMs });
-  },
-);
+    cleanups.push(() => dialer.close('test finished'));
+    await until(() => result.version > 0 || result.failure !== '');
+    return result;
+  }
 
-test('a provisional ID is sent as 0 on a link of version 6, which would report it as a fork', () => {
-  const stampOf = (id: number) => ({
-    committed: { index: 3, term: 1, id },
-    matchId: id,
-    isForked: false,
+  test.each(SUPPORTED)('accepts version $header', async ({ header, version }) => {
+    expect(await dial(header)).toMatchObject({ offered: '11', version, isUnsupported: false });
   });
-  const sent = (id: number, version: number) =>
-    withTimelineIfSupported({ timeline: stampOf(id) }, version).timeline;
-  expect([sent(2 ** 52, 7), sent(2 ** 52, 6), sent(5, 6), sent(5, 5)]).toEqual([
-    stampOf(2 ** 52),
-    stampOf(0),
-    stampOf(5),
-    undefined,
-  ]);
+
+  test.each(UNSUPPORTED)('sends nothing to version $header', async ({ header }) => {
+    expect(await dial(header)).toMatchObject({
+      failure: expect.stringContaining('save a backup, stop all servers'),
+      isUnsupported: true,
+      hellos: 0,
+    });
+  });
 });

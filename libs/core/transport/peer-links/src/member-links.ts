@@ -5,7 +5,6 @@
 import type { Channel } from '@conclave/base';
 import { MuxClient } from '@conclave/call-mux';
 import { Dialer } from './dialer.js';
-import { LinkVersion } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 import { type PeerLinksPorts, memberTarget } from './peer-links.js';
 
@@ -63,8 +62,7 @@ export class MemberLinks {
           },
         };
         entry.channel = new MuxClient(socket, this.#options, owner, LINK_CALLS_PORTS);
-        if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) entry.channel.allowUnary();
-        if (socket.linkVersion >= LinkVersion.AUTH_STATE) entry.channel.allowLargeRequests();
+        entry.channel.useLinkFrames();
         return entry.channel;
       },
       refused() {},

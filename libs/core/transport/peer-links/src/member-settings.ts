@@ -1,7 +1,6 @@
 /**
- * The flags that a member reports to gateways. They are headers of the WebSocket upgrade response,
- * which every release ignores if it does not know them, so they need no link version. A flag changes
- * only with a restart, which opens new links.
+ * The flags that a member reports to gateways. They are headers of the WebSocket upgrade response. A flag
+ * changes only with a restart, which opens new links.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 

@@ -14,16 +14,15 @@ import {
   MessageType,
   type RaftMessage,
   type RefusalCode,
-  encodeLinkFrames,
 } from '@conclave/wire';
 import { WebSocket } from 'ws';
 import type { FrameSocketEvents } from './frame-socket.js';
-import { readHelloResponse } from './handshake.js';
 import { LinkServer } from './link-server.js';
 import type { LinkOptions } from './options.js';
 import { PeerLinks } from './peer-links.js';
 import { SnapshotLinks, type SnapshotReceiverEvents } from './snapshot-links.js';
 import { Loopback, TEST_OPTIONS, identity, testPorts } from './testing/loopback.js';
+import { type RawLink, openRawLink } from './testing/raw-link.js';
 import { append, heartbeat } from './testing/messages.js';
 
 class Member {
@@ -53,6 +52,7 @@ class Member {
     };
     this.peers = new PeerLinks(options, ports, {
       receiving() {},
+      releaseSeen() {},
       messages: (_from, messages) => this.got.push(...messages),
       unreachable: (to) => this.unreachable.push(to),
       closed: (from) => this.closed.push(from),
@@ -238,13 +238,7 @@ test('logs an unreachable peer once, by ID if it has no name', async () => {
 });
 
 /** Connects to `/raft` without a dialer, and resolves with the handshake response. */
-async function dial(
-  url: string,
-  hello: Partial<Hello>,
-): Promise<{ ws: WebSocket; response: ReturnType<typeof readHelloResponse> }> {
-  const ws = new WebSocket(`${url.replace('http', 'ws')}/raft`);
-  ws.on('error', () => {});
-  await new Promise((done) => ws.once('open', done));
+function dial(url: string, hello: Partial<Hello>): Promise<RawLink> {
   const { clusterId, memberId, incarnation, feature, name } = identity(1n);
   const fullHello: Hello = {
     type: 'hello',
@@ -259,9 +253,7 @@ async function dial(
     peerURLs: [],
     ...hello,
   };
-  ws.send(encodeLinkFrames([fullHello]));
-  const bytes = await new Promise<Buffer>((done) => ws.once('message', done));
-  return { ws, response: readHelloResponse(new Uint8Array(bytes)) };
+  return openRawLink(`${url}/raft`, fullHello);
 }
 
 test.each([
@@ -282,10 +274,10 @@ test.each([
   b.known.set(4n, { state: 'removed', incarnation: null });
   b.known.set(5n, { state: 'member', incarnation: 1n });
   const url = await b.loopback.listen();
-  const { ws, response } = await dial(url, hello);
+  const { closed, response } = await dial(url, hello);
   expect(response).toMatchObject({ type: 'refusal', code });
   expect((response as { text: string }).text).toMatch(text);
-  await new Promise((done) => ws.once('close', done));
+  await closed;
 });
 
 test('reports a refusal to the dialer, which keeps retrying', async () => {
@@ -302,7 +294,7 @@ test('a second connection from a peer replaces the first', async () => {
   const url = await b.loopback.listen();
   const first = await dial(url, {});
   const second = await dial(url, {});
-  await new Promise((done) => first.ws.once('close', done));
+  await first.closed;
   expect(second.response.type).toBe('hello-answer');
   expect(second.ws.readyState).toBe(WebSocket.OPEN);
   expect(b.closed).toEqual([]);
@@ -363,13 +355,13 @@ test('a snapshot stream tries the next URL if one fails', async () => {
   const [a, b] = await pair();
   const events: string[] = [];
   a.snapshots.open(2n, ['not a URL', b.loopback.url], {
-    opened: (acceptsFiles) => events.push(`accepts files: ${acceptsFiles}`),
+    opened: () => events.push('opened'),
     ack() {},
     drained() {},
     closed: (reason) => events.push(reason),
   });
   await until(() => events.length > 0);
-  expect(events).toEqual(['accepts files: true']);
+  expect(events).toEqual(['opened']);
 });
 
 test('a snapshot stream reports a connection failure', async () => {

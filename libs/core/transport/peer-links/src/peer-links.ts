@@ -25,7 +25,7 @@ import {
 } from '@conclave/wire';
 import { Dialer, type DialerTarget, type LinkPorts } from './dialer.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
-import { LinkVersion } from './link-version.js';
+import { isOlderVersion } from './link-version.js';
 import type { LinkOptions } from './options.js';
 import { RaftFrameAssembler, RaftSender } from './raft-sender.js';
 import { ReverseDialer, ReverseRequests } from './reverse-connections.js';
@@ -52,6 +52,8 @@ export interface PeerEvents {
   /** The incoming connection has closed, and none has replaced it. */
   closed(from: bigint): void;
   refused(to: bigint, code: RefusalCode, text: string, timeline?: TimelineStamp): void;
+  /** A handshake has shown whether this peer runs an older release. */
+  releaseSeen(id: bigint, isOlder: boolean): void;
 }
 
 /** The target for dialing another member. */
@@ -91,8 +93,7 @@ interface IncomingLink {
   readonly from: bigint;
   readonly labels: PeerLabels;
   readonly assembler: RaftFrameAssembler;
-  /** Null if the peer's release opens no reverse connections. */
-  readonly tunnel: Tunnel | null;
+  readonly tunnel: Tunnel;
   /** The peer URLs that the dialing process advertises. */
   readonly urls: readonly string[];
   /** The time of the last `messages` or `receiving` event. */
@@ -140,6 +141,7 @@ export class PeerLinks {
       up: (socket, response, url) => this.#up(peer, socket, response, url),
       refused: (...reason) => this.#events.refused(id, ...reason),
       failed() {},
+      unsupported: () => this.#events.releaseSeen(id, true),
     });
     const peer: Peer = {
       id,
@@ -243,6 +245,7 @@ export class PeerLinks {
       });
       return mismatch;
     }
+    this.#events.releaseSeen(peer.id, isOlderVersion(socket.linkVersion));
     const { probe } = this.#ports;
     const { clusterId, memberId: from } = this.#ports.identity();
     const sender = new RaftSender(socket, { clusterId, from, to: peer.id }, this.#options);
@@ -291,8 +294,7 @@ export class PeerLinks {
     const from = hello.from;
     const labels = Object.freeze({ From: hexId(from) });
     const assembler = new RaftFrameAssembler(this.#options.raftPayloadBytesMax);
-    const canReverse = socket.linkVersion >= LinkVersion.REVERSE_CONNECTIONS;
-    const tunnel = canReverse ? this.#reverse.tunnel(socket) : null;
+    const tunnel = this.#reverse.tunnel(socket);
     const reportedMs = this.#ports.clock.monotonicMs();
     const link = { socket, from, labels, assembler, tunnel, urls: hello.peerURLs, reportedMs };
     socket.onProgress = (nowMs) => {

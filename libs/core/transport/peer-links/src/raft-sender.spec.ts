@@ -1,21 +1,20 @@
 // Tests the order and cost of Raft messages on a connection that accepts bytes only on request.
 import { randomBytes } from 'node:crypto';
 import { DecodeError, MessageType, type RaftMessage, decodeRaftFrame } from '@conclave/wire';
-import { LinkVersion } from './link-version.js';
+import type { MessageSocket } from '@conclave/call-mux';
 import { DEFAULT_LINK_OPTIONS } from './options.js';
-import { RaftFrameAssembler, RaftSender, type RaftSocket } from './raft-sender.js';
+import { RaftFrameAssembler, RaftSender } from './raft-sender.js';
 import { append, heartbeat } from './testing/messages.js';
 
 const MIB = 1024 * 1024;
 
-class SlowConnection implements RaftSocket {
+class SlowConnection implements MessageSocket {
   readonly isClosed = false;
   readonly rttMs = -1;
   readonly sender = new RaftSender(this, { clusterId: 7n, from: 1n, to: 2n }, DEFAULT_LINK_OPTIONS);
   readonly received: RaftMessage[] = [];
   readonly #buffer: { bytes: Uint8Array; notifies: boolean }[] = [];
   readonly #assembler = new RaftFrameAssembler(DEFAULT_LINK_OPTIONS.raftPayloadBytesMax);
-  linkVersion: number = LinkVersion.RAFT_FRAGMENTS;
   carriedBytes = 0;
 
   get bufferedBytes(): number {
@@ -41,8 +40,7 @@ class SlowConnection implements RaftSocket {
       const next = this.#buffer.shift();
       if (next === undefined) return;
       this.carriedBytes += next.bytes.length;
-      const isOld = this.linkVersion < LinkVersion.RAFT_FRAGMENTS;
-      const frame = isOld ? next.bytes : this.#assembler.push(next.bytes);
+      const frame = this.#assembler.push(next.bytes);
       if (frame !== null) this.received.push(...decodeRaftFrame(frame, 1, 2));
       if (next.notifies) this.sender.drained();
     }
@@ -95,14 +93,6 @@ test('the queue is bounded, and heartbeats pass while it is full', () => {
   expect([send(5, 30 * MIB), send(22, MIB), link.sender.send([heartbeat(0)])]).toEqual([2, 2, 0]);
 });
 
-test('an earlier release receives a large entry in one frame', () => {
-  const link = new SlowConnection();
-  link.linkVersion = LinkVersion.STATE_FILES;
-  link.sender.send([append(1, 3 * MIB), heartbeat(0)]);
-  link.carry();
-  expect(link.received.map((m) => m.type)).toEqual([MessageType.APPEND, MessageType.HEARTBEAT]);
-});
-
 test.each([
   { error: /no data/, fragments: [[0x80, 1]] },
   { error: /exceeds the limit/, fragments: [[0x80, 0, 1, 0, 0, 9]] },
@@ -121,24 +111,4 @@ test.each([
   };
   expect(push).toThrow(DecodeError);
   expect(push).toThrow(error);
-});
-
-test.each([
-  [LinkVersion.AUTH_STATE, false],
-  [LinkVersion.TIMING, true],
-])('link version %i carries timing stamps: %s', (version, isSent) => {
-  const timing = {
-    sentMs: 1,
-    echoMs: 2,
-    workMs: 3,
-    delayMs: 4,
-    peakDelayMs: 5,
-    distanceMs: 6,
-    usualMs: 7,
-  };
-  const connection = new SlowConnection();
-  connection.linkVersion = version;
-  connection.sender.send([{ ...heartbeat(1), timing }]);
-  connection.carry();
-  expect(connection.received.map((m) => m.timing)).toEqual([isSent ? timing : undefined]);
 });

@@ -16,13 +16,10 @@ import {
   encodeRaftFrameChunks,
   encodeRaftFrames,
 } from '@conclave/wire';
-import { LinkVersion, withTimelineIfSupported } from './link-version.js';
 import type { LinkOptions } from './options.js';
 
 /** The limit on fragments that the operating system has not yet accepted. */
 const WRITES_MAX = 4;
-
-export type RaftSocket = MessageSocket & { readonly linkVersion: number };
 
 interface FragmentedFrame {
   readonly size: number;
@@ -30,7 +27,7 @@ interface FragmentedFrame {
 }
 
 export class RaftSender {
-  readonly socket: RaftSocket;
+  readonly socket: MessageSocket;
   readonly #header: RaftFrameHeader;
   readonly #options: LinkOptions;
   readonly #queue = new Fifo<Uint8Array | FragmentedFrame>();
@@ -39,25 +36,21 @@ export class RaftSender {
   #fragmentedBytes = 0;
   #writes = 0;
 
-  constructor(socket: RaftSocket, header: RaftFrameHeader, options: LinkOptions) {
+  constructor(socket: MessageSocket, header: RaftFrameHeader, options: LinkOptions) {
     this.socket = socket;
     this.#header = header;
     this.#options = options;
   }
 
   /** Returns the number of messages that were dropped. Entries must not be modified afterwards. */
-  send(given: readonly RaftMessage[]): number {
+  send(messages: readonly RaftMessage[]): number {
     const { peerBufferedBytesMax, peerMessagesMax } = this.#options;
-    const { bufferedBytes, linkVersion } = this.socket;
-    const messages =
-      linkVersion >= LinkVersion.TIMING
-        ? given
-        : given.map((m) => withTimelineIfSupported({ ...m, timing: undefined }, linkVersion));
+    const { bufferedBytes } = this.socket;
     if (bufferedBytes > peerBufferedBytesMax || messages.length > peerMessagesMax) {
       return messages.length;
     }
     const isIdle = this.#queue.length === 0;
-    if (isIdle && (linkVersion < LinkVersion.RAFT_FRAGMENTS || !messages.some(isLarge))) {
+    if (isIdle && !messages.some(isLarge)) {
       this.#sendNow(messages);
       return 0;
     }

@@ -42,6 +42,7 @@ async function start(id: bigint) {
   };
   const peerEvents: PeerEvents = {
     receiving: () => events.push('receiving'),
+    releaseSeen() {},
     messages: () => events.push('messages'),
     connected: (_to, isUp) => events.push(isUp ? 'up' : 'down'),
     unreachable() {},

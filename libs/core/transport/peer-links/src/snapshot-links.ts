@@ -17,7 +17,6 @@ import {
 } from '@conclave/wire';
 import { Dialer } from './dialer.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
-import { LinkVersion } from './link-version.js';
 import type { LinkOptions } from './options.js';
 import { type PeerLinksPorts, memberTarget } from './peer-links.js';
 
@@ -29,8 +28,7 @@ export interface SnapshotStreamSender {
 }
 
 export interface SnapshotSenderEvents {
-  /** `acceptsFiles` is true if the receiver can open the files of this build's states. */
-  opened(acceptsFiles: boolean): void;
+  opened(): void;
   ack(frame: SnapshotAckFrame): void;
   drained(): void;
   /** The final event. It is called once, even if the connection was never established. */
@@ -158,8 +156,7 @@ class OutgoingStream implements SnapshotStreamSender {
 
   #up(socket: FrameSocket): FrameSocketEvents {
     this.#socket = socket;
-    const acceptsFiles = socket.linkVersion >= LinkVersion.STATE_FILES;
-    queueMicrotask(() => !this.#closed && this.#events.opened(acceptsFiles));
+    queueMicrotask(() => !this.#closed && this.#events.opened());
     return {
       message: (bytes) => {
         for (const frame of readFrames(socket, bytes)) {

@@ -1,4 +1,3 @@
-import { FEATURE_SUPPORTED, Feature } from '@conclave/statemachine';
 import { encodeRecord } from './format/records.js';
 import { TaskSlot } from './upload/task.js';
 import { LastVerification } from './last-verification.js';
@@ -17,7 +16,7 @@ function sync(history: LastVerification): LastVerification {
   return history;
 }
 
-function startMember(feature = FEATURE_SUPPORTED): LastVerification {
+function startMember(): LastVerification {
   const archive = { archiveId: 1n, timelineId: 0xabn, parentId: 0n, index: 1, isOpen: true };
   const history = new LastVerification(
     {
@@ -30,7 +29,7 @@ function startMember(feature = FEATURE_SUPPORTED): LastVerification {
         ),
       delete: (some, done) => done(null, void (names = names.filter((n) => !some.includes(n)))),
     },
-    { archive, feature },
+    { archive },
   );
   return sync(history);
 }
@@ -51,11 +50,4 @@ test('a record in the future, or of another timeline, verifies nothing', () => {
   const member = startMember();
   member.add('00000000000000cd', { revision: 7, timeMs: 5_000 });
   expect(member.unverifiedSinceMs).toBe(1_000);
-});
-
-test('nothing is written until the upgrade is finalized', () => {
-  const member = startMember(Feature.EPOCHS);
-  expect(member.unverifiedSinceMs).toBe(NOW_MS);
-  member.add(ID, { revision: 7, timeMs: 5_000 });
-  expect([sync(member).unverifiedSinceMs, names]).toEqual([5_000, [TIMELINE]]);
 });

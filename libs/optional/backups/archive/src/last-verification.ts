@@ -2,7 +2,7 @@
  * The last successful test restore of the cluster's timeline. It is recorded in the store, so it survives
  * restarts, and every member can tell that the backup is overdue.
  */
-import { Feature, type Machine } from '@conclave/statemachine';
+import { type Machine } from '@conclave/statemachine';
 import {
   TIMELINES_PREFIX,
   type VerificationName,
@@ -31,10 +31,10 @@ interface TimelineRecord {
 
 export class LastVerification {
   readonly #store: Store;
-  readonly #machine: Pick<Machine, 'archive' | 'feature'>;
+  readonly #machine: Pick<Machine, 'archive'>;
   #timeline: TimelineRecord = { id: '', createdMs: null, last: null };
 
-  constructor(store: Store, machine: Pick<Machine, 'archive' | 'feature'>) {
+  constructor(store: Store, machine: Pick<Machine, 'archive'>) {
     this.#store = store;
     this.#machine = machine;
   }
@@ -60,7 +60,6 @@ export class LastVerification {
     const timeline = this.#current();
     const store = this.#store;
     const context = { store, options: ARCHIVE_DEFAULTS };
-    const isRecorded = this.#machine.feature >= Feature.REVISION_GAP;
     const all = parseAll(
       yield* listAll(context, verificationsPrefix(timeline.id)),
       parseVerification,
@@ -69,7 +68,7 @@ export class LastVerification {
     const stored = all.findLast(isPast) ?? null;
     const own = timeline.last !== null && isPast(timeline.last) ? timeline.last : null;
     if (own === null || own.timeMs <= (stored?.timeMs ?? 0)) timeline.last = stored;
-    else if (isRecorded) {
+    else {
       const names = all.map(({ name }) => name);
       yield* wait((done) =>
         store.create(verificationName(timeline.id, own), [encodeRecord({})], done),
@@ -81,8 +80,7 @@ export class LastVerification {
     const name = timelines.find(({ id }) => id === timeline.id)?.name;
     if (name === undefined) return;
     const { createdMs } = decodeTimelineRecord(yield* readObject(context, name));
-    // Until the upgrade is finalized, a test restore before this member's start has left no record.
-    timeline.createdMs = isRecorded ? Math.min(createdMs ?? nowMs, nowMs) : nowMs;
+    timeline.createdMs = Math.min(createdMs ?? nowMs, nowMs);
   }
 
   #current(): TimelineRecord {

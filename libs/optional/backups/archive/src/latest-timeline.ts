@@ -146,7 +146,7 @@ function supersededUpTo(
   const earlier = all.slice(0, all.indexOf(timeline));
   const index = timeline.supersedes?.[other.id];
   if (index !== undefined) return { index, timeMs: 0, byIds: [timeline.id] };
-  // Earlier releases recorded no positions, which leaves only the clocks.
+  // Without recorded positions, only the clocks remain.
   if (timeline.supersedes === null && earlier.includes(other)) {
     const timeMs = timeline.createdMs ?? timeline.fullBackups[0]?.timeMs ?? 0;
     const full = other.fullBackups.findLast((one) => one.timeMs <= timeMs);

@@ -19,7 +19,7 @@ import { type Engine, NO_PROBE, type Revision, hexId } from '@conclave/base';
 import { bootstrapMember, resolveInitialMembers, restoredLog } from '@conclave/member';
 import { bumpedRevisionRow } from '@conclave/mvcc';
 import type { BootstrapFlags, KnownPeer } from '@conclave/recovery';
-import { Feature, type GapMode, StateMachine, restoredRows } from '@conclave/statemachine';
+import { FEATURE_MIN, type GapMode, StateMachine, restoredRows } from '@conclave/statemachine';
 import {
   MemberDirectory,
   NODE_FS,
@@ -79,7 +79,7 @@ export interface FilledState {
 }
 
 export interface StateSource {
-  /** The feature number that the new cluster starts with. */
+  /** The new cluster starts with this feature number, but at least with `FEATURE_MIN`. */
   readonly feature: number;
   /**
    * Writes the complete state into an empty engine, without the old cluster's members. Error
@@ -207,15 +207,14 @@ export async function fillMember(
   const { incarnation = randomBytes(8).readBigUInt64BE() | 1n } = cluster;
   const identity = { clusterId: cluster.clusterId, memberId: cluster.memberId, incarnation };
   const recovery = { skipsRevisions: revisionGap !== 'off', highestRevision };
-  // A source may know its feature number only after `fill`.
-  const feature = (): number =>
-    Math.max(source.feature, revisionGap === 'finalize' ? Feature.REVISION_GAP : 0);
   const beginning = restoredLog(members.map((m) => m.id));
   const state = await new Promise<StateReport>((resolve, reject) => {
     let report: StateReport;
     const fill = async (engine: Engine): Promise<void> => {
       const filled = await source.fill(engine, bar);
-      const rows = restoredRows({ ...beginning.cut, feature: feature(), members, recovery });
+      // A source may know its feature number only after `fill`.
+      const feature = Math.max(source.feature, FEATURE_MIN);
+      const rows = restoredRows({ ...beginning.cut, feature, members, recovery });
       await writeRows(engine, rows);
       const revision = filled.revision + bumpRevision;
       if (bumpRevision > 0) await writeRows(engine, [bumpedRevisionRow(revision)]);
@@ -241,7 +240,7 @@ export async function fillMember(
   });
   return {
     ...state,
-    hasRevisionGap: recovery.skipsRevisions && feature() >= Feature.REVISION_GAP,
+    hasRevisionGap: recovery.skipsRevisions,
     clusterId: hexId(identity.clusterId),
     memberId: hexId(identity.memberId),
   };

@@ -136,10 +136,10 @@ test('--revision-gap changes nothing that the report shows', async () => {
   expect(await restore(file, { revisionGap: 'on' })).toEqual({ ...plain, hasRevisionGap: true });
 });
 
-test('a backup of an earlier release gets a revision gap only if the restore may finalize the upgrade', async () => {
+test('a backup with a feature number below that of revision gaps gets one too', async () => {
   const file = at('format-2.backup');
   fs.writeFileSync(file, gunzipSync(fs.readFileSync(join(SAMPLES, '../format-2.backup.gz'))));
-  expect(await restore(file, { revisionGap: 'on' })).toMatchObject({ hasRevisionGap: false });
+  expect(await restore(file, { revisionGap: 'on' })).toMatchObject({ hasRevisionGap: true });
   fs.rmSync(at('restored'), { recursive: true });
   expect(await restore(file, { revisionGap: 'finalize' })).toMatchObject({ hasRevisionGap: true });
 });

@@ -39,20 +39,9 @@ function hashes(cluster: MiniCluster): Set<string> {
   return all;
 }
 
-test('the v2 store becomes available only after the last member is upgraded', () => {
-  const features: number[] = [Feature.IMPORT, Feature.V2, Feature.V2];
-  const cluster = new MiniCluster({ members: 3, seed, features });
-  cluster.until('the number of the older build', () =>
-    cluster.members.every((m) => m.replica?.machine.feature === Feature.IMPORT),
-  );
-  expect(request(cluster, { method: 'PUT', path: '/a' })).toBe('unknown-request');
-  const [older] = cluster.members as [MiniMember];
-  cluster.crash(older);
-  features[0] = Feature.V2;
-  cluster.start(older);
-  cluster.until('the number is raised', () =>
-    cluster.members.every((m) => m.replica?.machine.feature === Feature.V2),
-  );
+test('a new cluster starts its v2 index where etcd does', () => {
+  const cluster = new MiniCluster({ members: 3, seed });
+  cluster.until('all are ready', () => cluster.members.every((m) => m.running.published));
   // The same index as in a three-member etcd cluster.
   expect(request(cluster, { method: 'PUT', path: '/a' })).toContain('"modifiedIndex":8');
   cluster.until('all have it', () => cluster.members.every((m) => has(m, '/a')));

@@ -1,5 +1,5 @@
 import { decodeUtf8 } from '@conclave/base';
-import { FEATURE_SUPPORTED, Feature } from '@conclave/statemachine';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { V2Request, V2Response, V2Service } from '@conclave/wire';
 import { Bench, type TestCall } from '../../../../core/server/api/src/testing/bench.js';
 import { SecuredBench } from '../../../../core/server/api/src/testing/secured-bench.js';
@@ -83,25 +83,6 @@ test('rejects writes but allows deletes if the quota is exceeded', () => {
   // The alarm also applies on a member that is below its quota.
   bench.size.inUse = 0;
   expect(bench.status(DO, { method: 'POST', path: '/k' })).toBe(expected);
-});
-
-test('waits in a new cluster until every member supports the v2 API', () => {
-  const bench = new Bench();
-  const call = bench.call(DO, { method: 'GET', path: '/' });
-  const wait = bench.call(WAIT, { path: '/' });
-  expect([call.ended, received(wait)]).toEqual([null, []]);
-  bench.replica.raiseFeature(FEATURE_SUPPORTED);
-  bench.replica.advance(100);
-  expect([call.ended?.code, received(wait)]).toEqual([0, ['at 3']]);
-});
-
-test('fails immediately if a member runs an older release', () => {
-  const bench = new Bench();
-  bench.replica.raiseFeature(Feature.AUTH);
-  const expected =
-    '12 conclave: this request is not supported by every member of the cluster; run conclavectl upgrade status';
-  expect(bench.status(DO, { method: 'GET', path: '/' })).toBe(expected);
-  expect(bench.status(WAIT, { path: '/' })).toBe(expected);
 });
 
 describe('a v2 watch', () => {

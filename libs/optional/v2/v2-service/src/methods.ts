@@ -8,7 +8,7 @@ import { V2Listing } from './listing.js';
 import { validateV2Request } from './store.js';
 import type { WaitQuery } from './event-window.js';
 import { timeText } from './time-text.js';
-import { Feature, followsUnknownGap } from '@conclave/statemachine';
+import { followsUnknownGap } from '@conclave/statemachine';
 import {
   RequestField,
   V2Request,
@@ -19,7 +19,7 @@ import {
   sizeOfNumber,
 } from '@conclave/wire';
 import { Status, concatBytes, hexId, quoteText } from '@conclave/base';
-import { type ApiContext, ServerStreamingCall, type UnaryCall, awaitFeature } from '@conclave/api';
+import { type ApiContext, ServerStreamingCall, type UnaryCall } from '@conclave/api';
 import { v2StoreOf } from './v2-keys.js';
 import type { V2Times } from './v2-times.js';
 
@@ -30,14 +30,8 @@ const EVENT_FIELD = 4;
 
 export function doV2(api: ApiContext, call: UnaryCall, body: Uint8Array, times: V2Times): void {
   const request = V2Request.decode(body);
-  call.hold(() =>
-    awaitFeature(api, Feature.V2, (isSupported) => {
-      if (!isSupported) call.fail('unknown-request');
-      else if (request.method === 'GET' || request.method === 'HEAD')
-        get(api, call, request, times);
-      else change(api, call, request);
-    }),
-  );
+  if (request.method === 'GET' || request.method === 'HEAD') get(api, call, request, times);
+  else change(api, call, request);
 }
 
 export function nowNs({ clock }: ReplicaView): bigint {
@@ -144,13 +138,7 @@ export class V2WaitCall extends ServerStreamingCall<V2Request> {
 
   protected start(request: V2Request): void {
     this.#request = request;
-    const stop = awaitFeature(this.api, Feature.V2, (isSupported) => {
-      if (this.isEnded) return;
-      if (isSupported) this.#begin(request);
-      else this.fail('unknown-request');
-    });
-    // If the watch started synchronously, it has already set its own cancel function.
-    this.#cancel ??= stop;
+    this.#begin(request);
   }
 
   drained(): void {

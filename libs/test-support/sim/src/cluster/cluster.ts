@@ -9,7 +9,6 @@ import { PutRequest } from '@conclave/wire';
 import { ExitCode, Violation } from '../failure.js';
 import { SimArchive } from './archive/archive.js';
 import { JoinSupervisor } from './auto-join/join-supervisor.js';
-import { Builds } from './network/builds.js';
 import { type LinkContext, linkOptions } from './network/call-link.js';
 import { type ClientContext, SimClient } from './workload/client.js';
 import type { Connection, ConnectionPorts } from './network/connection.js';
@@ -112,15 +111,10 @@ export class Cluster {
     this.network = new Network(time, this.random.fork(), scenario.network);
     const { network, connections } = this;
     this.#links = { network, time, connections, stamp: () => this.stamp() };
-    const builds = new Builds(
-      new Random(scenario.seed ^ 0x5eed_0005),
-      scenario.mixesBuilds === true,
-    );
     this.#linkContext = {
       links: this.#links,
       linkOptions: linkOptions(scenario.linkCreditBytes),
       coverage: this.coverage,
-      hasUnaryFrames: (host) => builds.hasUnaryFrames(host),
     };
     this.oracle = new Oracle(time, this.trace, () => this.stamp());
     const { archive, autoFinalizeMs } = scenario.member;
@@ -314,6 +308,7 @@ export class Cluster {
         trace: this.trace,
         hostPorts: this.#hostPorts,
         shape: this.scenario.member,
+        sendsRows: this.scenario.sendsRows === true,
         isBulky: (this.scenario.bulkBytes ?? 0) > 0,
         acknowledged: (one, index) => this.#recordAcknowledgement(one, index),
         observer: this.oracle,

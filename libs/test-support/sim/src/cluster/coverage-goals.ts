@@ -84,8 +84,6 @@ export const SOMETIMES: readonly string[] = [
   'v2 event',
   'v2 wait resumed',
   'lone ',
-  'link with whole calls',
-  'link without whole calls',
   'link fell behind',
   'event of a shared watch',
   'reads at a follower',

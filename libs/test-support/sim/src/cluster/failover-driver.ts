@@ -5,7 +5,6 @@
  */
 import { CallerMetadata, type Metadata, Random, Status, type StatusCode } from '@conclave/base';
 import type { Replica } from '@conclave/replica';
-import { Feature } from '@conclave/statemachine';
 import {
   LeaseKeepAliveRequest,
   LeaseTimeToLiveRequest,
@@ -74,7 +73,7 @@ export class FailoverDriver {
       isServing &&
       replica !== null &&
       replica.leaderId === leader?.id &&
-      replica.machine.feature >= Feature.FAILOVER &&
+      replica.machine.feature >= replica.machine.featureMin &&
       members.every(({ id }) => replica.isConnected(id));
     if (this.#isStopped || leader === undefined || !members.every(isSettled)) return;
     const survivors = members.filter((member) => member !== leader);

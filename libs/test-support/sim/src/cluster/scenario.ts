@@ -107,8 +107,8 @@ export interface Scenario {
   readonly driftPpm: number;
   readonly clientCreditBytes: number;
   readonly linkCreditBytes: number;
-  /** Whether each process start picks one of two builds. The older build has no unary frames. */
-  readonly mixesBuilds?: boolean;
+  /** Whether some disks cannot create checkpoints, so that their snapshots consist of rows. */
+  readonly sendsRows?: boolean;
   /**
    * If positive, many clients watch the same range, and this is the gateways' buffer limit for
    * shared watches.
@@ -216,7 +216,7 @@ export function drawScenario(seed: number, options: DrawOptions = {}): Scenario 
     bulkBytes: isBulky ? 3_000_000 : 0,
     changesRights: late.chance(0.3),
     v2Clients: late.below(3),
-    mixesBuilds: late.chance(0.5),
+    sendsRows: late.chance(0.5),
     crowdBytes: gateways === 0 ? 0 : late.pick([0, 0, 2_000, 10_000, 32 * 1024 * 1024]),
     readsAtLeader: late.pick([0, 0, 2, 256]),
     prefixQuotas: new Random(seed ^ 0x5eed_0026).chance(0.3),

@@ -177,7 +177,6 @@ export class ServedCluster {
       trace,
       coverage: new Coverage(),
       tree: new TimelineTree(),
-      hasUnaryFrames: () => true,
       acknowledged() {},
       at: (url) => this.members.find((member) => member.url === url && member.host.isUp),
     };

@@ -6,7 +6,7 @@
  * finalization neither comes early nor overrides a hold (I36).
  */
 import type { Random } from '@conclave/base';
-import { AUTOMATIC_FEATURE_MAX as OLD, FEATURE_SUPPORTED as NEW } from '@conclave/statemachine';
+import { FEATURE_SUPPORTED as OLD } from '@conclave/statemachine';
 import type { Coverage } from '../coverage.js';
 import { failSafety } from '../failure.js';
 import { SimMember } from './processes/member.js';
@@ -22,6 +22,8 @@ interface UpgradeContext {
   newClient(name: string, accepts: (endpoint: unknown) => boolean): SimClient;
 }
 
+/** A future release, whose number enables nothing. */
+const NEW = OLD + 1;
 /** A clock may run this much faster than true time. */
 const DRIFT = 1.1;
 const NO_BYTES = new Uint8Array(0);

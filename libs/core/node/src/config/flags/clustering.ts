@@ -180,6 +180,13 @@ export const CLUSTERING = defineFlags([
       'itself, or never. Until then, a restart with the previous release downgrades the member.',
   ],
   [
+    'finalize-upgrade',
+    'uint',
+    0,
+    'Raise older data to this feature number, although the upgrade is held or ' +
+      '--auto-finalize-after is never. It cannot be undone. A member that needs this flag exits and prints it.',
+  ],
+  [
     'auto-compaction-mode',
     'string',
     'periodic',

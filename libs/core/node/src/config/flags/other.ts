@@ -67,8 +67,7 @@ export const OTHER = defineFlags([
     'revision-gap',
     'string',
     'on',
-    'With --force-new-cluster or --restore-from, or if the continuous backup is ahead of the data, skip the revisions that lost writes may have used: on, off or finalize. ' +
-      'Before an upgrade is finalized, on has no effect, and finalize also finalizes the upgrade.',
+    'With --force-new-cluster or --restore-from, or if the continuous backup is ahead of the data, skip the revisions that lost writes may have used: on (or finalize) or off.',
   ],
   [
     'unsafe-skip-entry',

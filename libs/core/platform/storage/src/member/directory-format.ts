@@ -1,7 +1,7 @@
 /**
  * The version of a data directory, which is the format number of `member/identity`. Version 2 has new
- * names for the log's files. The number changes before the first rename, so an earlier release rejects
- * the directory, and does not replace the member because its log seems to be lost.
+ * names for the log's files. The number changes before the first rename, so a build that lacks
+ * version 2 rejects the directory, and does not replace the member because its log seems to be lost.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';

@@ -195,7 +195,7 @@ export class MemberDirectory implements DataDirectory {
   }
 
   /**
-   * Converts the directory to version 2 while the log is in use. Earlier releases then reject it. Call
+   * Converts the directory to version 2 while the log is in use. Call
    * this after every start once the upgrade is finalized, because a crash can interrupt it.
    */
   renameLogFiles(): Promise<void> {

@@ -63,7 +63,7 @@ export function readMemberLayout(directory: string, walDir: string | null): Memb
 
 /**
  * Rejects the `member` subdirectory of existing data, where a member would start empty with the same
- * IDs. A member that an earlier release created there still opens.
+ * IDs. A member that already exists there still opens.
  */
 function rejectNestedDirectory(directory: string): void {
   const has = (name: string): boolean => fs.existsSync(path.join(directory, name));

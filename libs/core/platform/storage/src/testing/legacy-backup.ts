@@ -1,4 +1,4 @@
-/** Builds backups in the legacy format 1, as earlier releases wrote them. */
+/** Builds backups in the legacy format 1, to test their reader. */
 import { createHash } from 'node:crypto';
 import { type EngineRow, crc32c } from '@conclave/base';
 import type { BackupHeader } from '@conclave/snapshot';

@@ -88,7 +88,7 @@ const FRAMES: LinkFrame[] = [
     leaderId: 2n,
     appliedTerm: 0,
     appliedIndex: 0,
-    members: [{ id: 1n, name: 'of an older build', linkUrls: [], learner: false }],
+    members: [{ id: 1n, name: 'without an index', linkUrls: [], learner: false }],
   },
   {
     type: 'members',

@@ -45,7 +45,7 @@ export interface Hello {
   readonly name: string;
   /** Lets a member that does not recognize the dialer fetch its membership. Empty for a gateway. */
   readonly peerURLs: readonly string[];
-  /** Absent for a gateway, and below link version 6. */
+  /** Absent for a gateway. */
   readonly timeline?: TimelineStamp | undefined;
 }
 
@@ -243,29 +243,23 @@ export interface MembersFrame {
   /** The leader according to the sender, or 0n if there is none. */
   readonly leaderId: bigint;
   /**
-   * The last entry that the sender had applied, which orders the lists of different members. Both
-   * are 0 if the sender is an older build.
+   * The last entry that the sender had applied, which orders the lists of different members.
    */
   readonly appliedTerm: Term;
   readonly appliedIndex: Index;
   readonly members: readonly LinkMember[];
   /**
-   * Higher for each later recovery, and 0 for a cluster that was never recovered. It requires feature
-   * number 11 and link protocol version 7.
+   * Higher for each later recovery, and 0 for a cluster that was never recovered.
    */
   readonly recoveryStamp?: number | undefined;
-  /** As of `appliedIndex`. It requires link protocol version 8. */
+  /** As of `appliedIndex`. */
   readonly isAuthEnabled?: boolean | undefined;
-  /** Absent if unchanged since the link's last report. It requires link protocol version 10. */
+  /** Absent if unchanged since the link's last report. */
   readonly priorities?: PriorityTable | undefined;
   /** All revoked certificates. Present only if they have changed since the last frame. */
   readonly revocations?: Revocations | undefined;
-  /**
-   * The sender's commit delay (in earlier releases, only that of its disk), in whole milliseconds.
-   * Absent means 0. Other values require link protocol version 3.
-   */
+  /** The sender's commit delay, in whole milliseconds. Absent means 0. */
   readonly commitDelayMs?: number;
-  /** Requires link protocol version 6. */
   readonly timeline?: TimelineSummary | undefined;
 }
 

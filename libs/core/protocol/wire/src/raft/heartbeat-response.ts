@@ -1,7 +1,6 @@
 /**
- * Five messages share the type HEARTBEAT_RESPONSE on the link. Every release rejects a frame with an
- * unknown type, but ignores the unused fields of a heartbeat response, so later messages were put into
- * those fields. Only this file depends on that layout.
+ * Five messages share the type HEARTBEAT_RESPONSE on the link, and differ in the fields that a heartbeat
+ * response does not use. Only this file depends on that layout.
  *
  *     message             term  reject  logTerm  index    commit    rejectHint    context
  *     HEARTBEAT_RESPONSE  term  -       0        0        0         0             read context

@@ -174,8 +174,8 @@ export interface RaftMessage {
   readonly watermark?: WatermarkReport | undefined;
   /** Only in a HEARTBEAT_RESPONSE. Added and read by the replica; Raft ignores it. */
   readonly report?: FollowerReport | undefined;
-  /** Added and checked by the replica; Raft ignores it. Requires link version 6. */
+  /** Added and checked by the replica; Raft ignores it. */
   readonly timeline?: TimelineStamp | undefined;
-  /** Like `timeline`. Requires link version 9. */
+  /** Like `timeline`. */
   readonly timing?: TimingStamp | undefined;
 }

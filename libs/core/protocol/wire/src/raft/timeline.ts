@@ -32,13 +32,6 @@ export interface TimelineStamp {
   readonly isForked: boolean;
 }
 
-/** Returns the stamp for a peer that would take a provisional ID for another epoch. */
-export function withoutProvisionalIds(stamp: TimelineStamp): TimelineStamp {
-  const plain = (id: EpochId): EpochId => (id !== null && id >= PROVISIONAL_ID_MIN ? 0 : id);
-  const committed = { ...stamp.committed, id: plain(stamp.committed.id) };
-  return { ...stamp, committed, matchId: plain(stamp.matchId) };
-}
-
 export const STAMP_BYTES_MAX = 4 * 8 + 1;
 
 export function putStamp({ committed, matchId, isForked }: TimelineStamp, w: ByteWriter): void {

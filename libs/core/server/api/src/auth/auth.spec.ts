@@ -7,7 +7,6 @@ import {
   SessionMetadata,
   encodeUtf8,
 } from '@conclave/base';
-import { Feature } from '@conclave/statemachine';
 import {
   AuthenticateResponse,
   DeleteRangeRequest,
@@ -17,7 +16,7 @@ import {
   WatchRequest,
   WatchResponse,
 } from '@conclave/wire';
-import { Bench, requestBytes } from '../testing/bench.js';
+import { requestBytes } from '../testing/bench.js';
 import { SecuredBench } from '../testing/secured-bench.js';
 
 const AUTH = '/etcdserverpb.Auth';
@@ -219,19 +218,6 @@ describe('reading users and roles', () => {
     bench.ok(`${AUTH}/RoleAdd`, { name: 'root' });
     const { perm } = bench.ok(`${AUTH}/RoleGet`, { role: 'root' });
     expect(perm).toEqual([{ permType: 2, key: b(''), rangeEnd: b('\0') }]);
-  });
-
-  test('rejects a new user after a short wait if a member does not support authentication', () => {
-    const bench = new Bench();
-    const call = bench.call(`${AUTH}/UserAdd`, { name: 'ann', password: 'x' });
-    bench.replica.advance(1_000);
-    expect(call.ended).toBeNull();
-    bench.replica.advance(6_100);
-    expect(call.ended?.message).toBe('etcdserver: not capable');
-    const other = bench.call(`${AUTH}/UserAdd`, { name: 'ann', password: 'x' });
-    bench.replica.raiseFeature(Feature.AUTH);
-    bench.replica.advance(100);
-    expect(other.ended?.code).toBe(0);
   });
 });
 

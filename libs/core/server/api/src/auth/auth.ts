@@ -6,7 +6,6 @@
  */
 import { ROOT, decodePasswordHash, signJwt } from '@conclave/auth';
 import { decodeUtf8, encodeBase64, encodeUtf8 } from '@conclave/base';
-import { Feature } from '@conclave/statemachine';
 import {
   AuthDisableRequest,
   AuthEnableRequest,
@@ -36,7 +35,6 @@ import {
 import type { ProposalResult } from '@conclave/replica';
 import { type ApiContext, type UnaryMethod, bareProposal } from '../context.js';
 import type { UnaryCall } from '../call/unary-call.js';
-import { awaitFeature } from '../maintenance/upgrade.js';
 import { TOKEN_LETTERS } from './access.js';
 import type { AuthPorts } from '../options.js';
 
@@ -47,7 +45,7 @@ const USUAL_HASH_LENGTH = 80;
 function change<T>(field: number, codec: Codec<T>): UnaryMethod {
   return (api, call, body) => {
     codec.decode(body);
-    whenCapable(api, call, () => api.write(call, field, body));
+    api.write(call, field, body);
   };
 }
 
@@ -84,10 +82,8 @@ export function userAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
     const request = AuthUserAddRequest.encode({ name, password: '', options, hashedPassword });
     api.write(call, RequestField.AUTH_USER_ADD, request);
   };
-  whenCapable(api, call, () => {
-    if (options?.noPassword) add('');
-    else hashPassword(api, call, password, add);
-  });
+  if (options?.noPassword) add('');
+  else hashPassword(api, call, password, add);
 }
 
 /**
@@ -110,7 +106,7 @@ export function userChangePassword(api: ApiContext, call: UnaryCall, body: Uint8
     else if (password === '') set(hashedPassword);
     else hashPassword(api, call, password, set);
   };
-  whenCapable(api, call, () => api.linearizable(call, check));
+  api.linearizable(call, check);
 }
 
 export function authStatus(api: ApiContext, call: UnaryCall): void {
@@ -189,12 +185,6 @@ function hashPassword(
       call.request.length,
     ),
   );
-}
-
-/** Waits until every member supports authentication. */
-function whenCapable(api: ApiContext, call: UnaryCall, next: () => void): void {
-  const done = (isOk: boolean): void => (isOk ? next() : call.fail('not-capable'));
-  call.hold(() => awaitFeature(api, Feature.AUTH, done));
 }
 
 /** Performs a read for an administrator, or for a user who satisfies `isSelf` in the state that is read. */

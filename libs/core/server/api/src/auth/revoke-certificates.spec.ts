@@ -3,14 +3,6 @@ import { Bench } from '../testing/bench.js';
 
 const REVOKE = '/conclave.Certificates/Revoke';
 
-test('nothing is proposed before finalization', () => {
-  const bench = new Bench();
-  bench.replica.raiseFeature(Feature.REVOCATIONS - 1);
-  const { appliedIndex } = bench.replica;
-  expect(bench.status(REVOKE, { serials: ['a'] })).toContain('finalize');
-  expect(bench.replica.appliedIndex).toBe(appliedIndex);
-});
-
 test('the later clock applies, and a wrong clock or invalid entry revokes nothing', () => {
   const bench = new Bench();
   bench.replica.raiseFeature(Feature.REVOCATIONS);
@@ -49,6 +41,7 @@ test.each([
     id: BigInt(10 + i),
     aheadMs,
     serials: [(10 + i).toString(16)],
+    ownSerials: [],
   }));
   const surveyMembers = (_ids: unknown, done: (all: typeof reports) => void) => done(reports);
   Object.assign(bench.api.context.ports, { surveyMembers });
@@ -66,8 +59,6 @@ test.each([
   ['a connection', { serials: ['a', 'b'], ownSerials: ['b'] }, true, null],
   ['a member', { serials: ['a'], ownSerials: ['a'] }, false, 'remove it'],
   ['a member', { serials: ['a'], ownSerials: ['a'] }, true, 'remove it'],
-  ['a member of 0.6.0 or its connection', { serials: ['a'] }, true, 'upgrade that member'],
-  ['no server of 0.6.0', { serials: ['b'] }, true, null],
 ])('%s uses the certificate: %j, with force %s', (_, report, force, error) => {
   const bench = new Bench();
   bench.replica.raiseFeature(Feature.REVOCATIONS);

@@ -1,6 +1,5 @@
 /** The Certificates service (ADR 44). It does not check the quota, so it works in a full store. */
 import { Status, escapeText, hexId } from '@conclave/base';
-import { Feature } from '@conclave/statemachine';
 import {
   CERTIFICATE_IN_USE,
   type MemberSurvey,
@@ -12,7 +11,6 @@ import {
 } from '@conclave/wire';
 import type { UnaryCall } from '../call/unary-call.js';
 import type { ApiContext } from '../context.js';
-import { requireFeature } from '../maintenance/upgrade.js';
 
 /** A time in the past would miss certificates, and one in the future would revoke their replacements. */
 const SKEW_MS_MAX = 60_000;
@@ -27,17 +25,14 @@ export function revokeCertificates(api: ApiContext, call: UnaryCall, body: Uint8
     api.reply(call, RevokeCertificatesResponse.encode({ header: null, untilMs }));
   survey(api, (reports) => {
     if (call.isFinished) return;
-    // This precedes the feature check, after which the caller would fall back to a revocation list.
     const inUse = checkUnused(api, serials, reports, force);
     if (inUse !== null) return call.end(Status.FAILED_PRECONDITION, inUse);
-    requireFeature(api, call, Feature.REVOCATIONS, () => {
-      if (!isQuorum(api, reports)) return call.fail('revocation-unchecked');
-      if (users.length > 0 && Math.abs(nowMs - ownMs) > SKEW_MS_MAX)
-        return call.fail('clocks-differ');
-      const skew = users.length > 0 ? checkClocks(api, reports) : null;
-      if (skew !== null) return call.end(Status.FAILED_PRECONDITION, skew);
-      api.write(call, RequestField.REVOKE_CERTIFICATES, Revocations.encode(added), reply);
-    });
+    if (!isQuorum(api, reports)) return call.fail('revocation-unchecked');
+    if (users.length > 0 && Math.abs(nowMs - ownMs) > SKEW_MS_MAX)
+      return call.fail('clocks-differ');
+    const skew = users.length > 0 ? checkClocks(api, reports) : null;
+    if (skew !== null) return call.end(Status.FAILED_PRECONDITION, skew);
+    api.write(call, RequestField.REVOKE_CERTIFICATES, Revocations.encode(added), reply);
   });
 }
 
@@ -46,7 +41,7 @@ type Reports = readonly MemberSurvey[];
 function survey({ replica, ports }: ApiContext, done: (reports: Reports) => void): void {
   const ids = replica.machine.members.map(({ id }) => id);
   if (ports.surveyMembers === undefined)
-    return done(ids.map((id) => ({ id, aheadMs: 0, serials: [] })));
+    return done(ids.map((id) => ({ id, aheadMs: 0, serials: [], ownSerials: [] })));
   ports.surveyMembers(
     ids.filter((id) => id === replica.memberId || replica.isConnected(id)),
     done,
@@ -81,15 +76,8 @@ function checkUnused(
     }
     return null;
   };
-  const own = refusal(
-    (one) => one.ownSerials ?? [],
-    'if you no longer control that member, remove it',
-  );
-  if (own !== null) return own;
-  if (force) {
-    const unseparated = (one: MemberSurvey) => (one.ownSerials === undefined ? one.serials : []);
-    return refusal(unseparated, 'to use --force, first upgrade that member');
-  }
+  const own = refusal((one) => one.ownSerials, 'if you no longer control that member, remove it');
+  if (own !== null || force) return own;
   return refusal(
     (one) => one.serials,
     'to disconnect a host that you no longer control, run certs revoke with --force',

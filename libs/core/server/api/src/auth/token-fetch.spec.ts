@@ -144,7 +144,6 @@ describe('restoring all tokens', () => {
 
   test.each([
     [Status.OK, 1],
-    [Status.UNIMPLEMENTED, 1],
     [Status.UNAVAILABLE, 2],
   ])('after status %d makes %d attempts, an election timeout apart', (code, attempts) => {
     const { replica, calls, pollAfter } = setUp([21n]);

@@ -211,7 +211,7 @@ test('a revocation that is applied during a fetch wins', () => {
   expect([call.ended?.code, members.has(0)]).toEqual([16, false]);
 });
 
-test('members that are down or of an older release delay a rejection by one timeout at most', () => {
+test('members that are down or fail delay a rejection by one timeout at most', () => {
   const members = new Members();
   members.old.add(members.member(1));
   members.down.add(members.member(2));

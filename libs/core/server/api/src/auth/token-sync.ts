@@ -9,7 +9,6 @@
  * - An open long-lived call counts as use of its token.
  *
  * None of this goes through the log, so reads do not cause writes and tokens stay out of backups.
- * Members of older releases respond with UNIMPLEMENTED and keep counting only local use.
  *
  * Invariant: a revoked token never becomes valid again. Only a fetch adds a token. The responder first
  * applies the log as far as the requester had, and the requester discards the response if it has
@@ -187,7 +186,7 @@ export class TokenSync {
       if (channel === null) return finish(null);
       const headers = { method, metadata: EMPTY_METADATA, timeoutMs: replica.electionMs };
       cancelCall = callMember(channel, headers, [request], ([response = EMPTY_BYTES], code) => {
-        finish(code === Status.OK || code === Status.UNIMPLEMENTED ? response : null);
+        finish(code === Status.OK ? response : null);
       });
     });
   }

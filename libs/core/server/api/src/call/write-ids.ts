@@ -1,7 +1,6 @@
 /** Prepares the writes that have a client's ID (ADR 31). */
 import { Status, crc32c, writeIdNotCurrent } from '@conclave/base';
 import type { ReplicaView } from '@conclave/replica';
-import { Feature } from '@conclave/statemachine';
 import type { UnaryCall } from './unary-call.js';
 
 /** How far a client's clock may be ahead. The start of an evicted session becomes the horizon. */
@@ -18,8 +17,7 @@ export class WriteIds {
 
   /** Ends the call and returns false if the cluster cannot honor its ID. */
   check(call: UnaryCall): boolean {
-    if (this.#replica.machine.feature < Feature.WRITE_IDS) call.fail('write-id-unsupported');
-    else if (call.scope.sessionStartMs > this.#validMs + CLOCK_AHEAD_MS_MAX) this.reject(call);
+    if (call.scope.sessionStartMs > this.#validMs + CLOCK_AHEAD_MS_MAX) this.reject(call);
     return !call.isFinished;
   }
 

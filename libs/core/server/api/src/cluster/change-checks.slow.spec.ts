@@ -73,9 +73,9 @@ describe.each([
   });
 
   test('a finalization is rejected, because the leader may be downgrading', () => {
-    const features = Array<number>(3).fill(FEATURE_SUPPORTED - 2);
+    const features = Array<number>(3).fill(FEATURE_SUPPORTED);
     start(3, features);
-    features.fill(FEATURE_SUPPORTED);
+    features.fill(FEATURE_SUPPORTED + 1);
     for (const member of cluster.members) {
       cluster.crash(member);
       cluster.start(member);

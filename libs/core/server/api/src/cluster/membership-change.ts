@@ -7,7 +7,7 @@ import {
   type ReplicaView,
   voterIds,
 } from '@conclave/replica';
-import { Feature, type Machine, type MemberRecord } from '@conclave/statemachine';
+import { type Machine, type MemberRecord } from '@conclave/statemachine';
 import {
   type ConfChange,
   ConfChangeTransition,
@@ -49,9 +49,7 @@ export function addition(
 }
 
 export function removal(machine: Machine, id: bigint): MembershipChange {
-  const isVoter = machine.members.some((m) => m.id === id && !m.isLearner);
-  // Members of older releases would treat the demotion as permanent.
-  const leaving = isVoter && machine.feature >= Feature.JOINT_REMOVAL;
+  const leaving = machine.members.some((m) => m.id === id && !m.isLearner);
   const type = leaving ? ConfChangeType.ADD_LEARNER : ConfChangeType.REMOVE;
   return { type, id, members: [], leaving };
 }

@@ -97,7 +97,6 @@ test('routes MoveLeader to the leader from any member', () => {
   bench.replica.leader = other;
   bench.replica.lead(OTHER);
   expect(query().ended?.code).toBe(Status.OK);
-  // Leaders of older releases also know this method.
   const method = '/etcdserverpb.Maintenance/MoveLeader';
   expect(other.peerCall).toMatchObject([{ method, forwarded: true }]);
   expect(bench.replica.transfers).toHaveLength(1);

@@ -99,8 +99,8 @@ const QUERY_MS = 1_000;
 const QUERY_ROUND_TRIPS = 5;
 
 /**
- * Sends a request to all other members and collects their responses. Members that are down or run
- * an older release contribute nothing.
+ * Sends a request to all other members and collects their responses. Members that are down or lack
+ * the method contribute nothing.
  *
  * Passes `done` the responses that arrived in time, and whether any are missing. A request that was
  * itself forwarded queries no other member.

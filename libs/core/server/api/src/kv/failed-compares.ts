@@ -4,7 +4,7 @@
  * The request is rewritten using only etcd's operations. The failure branch gets an additional
  * first operation: a transaction that holds one nested transaction per compare. All compares see
  * the state before the outer transaction, so the nested ones that fail identify the failed compares
- * and read their keys. The state machine needs no support, so every release applies it identically
+ * and read their keys. The state machine needs no support, so it takes no feature number
  * and a retried write gets the same response.
  *
  * The result of that operation is removed from the response, and a range response is appended after

@@ -54,7 +54,6 @@ export function statusOf(api: ApiContext): StatusResponse {
   });
 }
 
-/** `conclavectl` 0.3.0 and earlier match on these texts, so they must not change. */
 function errorsOf({ replica }: ApiContext): Pick<StatusResponse, 'errors' | 'errorDetails'> {
   const errors = replica.machine.alarms.map(alarmText);
   if (replica.leaderId === 0n) errors.unshift(failureOf('no-leader').message);
@@ -140,7 +139,7 @@ export function moveLeader(api: ApiContext, call: UnaryCall, body: Uint8Array): 
 export function moveLeaderFromAnywhere(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { leaderId } = api.replica;
   if (leaderId === 0n) return call.fail('no-leader');
-  // Uses etcd's method, which leaders of older releases also implement.
+  // The leader serves this as etcd's method.
   const { path: method } = MaintenanceService.moveLeader;
   serveAtMember(api, call, leaderId, body, () => moveLeader(api, call, body), { method });
 }

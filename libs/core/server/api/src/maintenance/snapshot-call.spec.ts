@@ -45,30 +45,3 @@ test('streams the chunks and the checksum, and waits for flow-control credit', (
   expect(call.messages).toEqual(expected);
   expect(call.ended?.code).toBe(Status.OK);
 });
-
-describe('before a new cluster has its feature number', () => {
-  function request(hasLeader = true) {
-    const open = jest.fn(SOURCE.open);
-    const bench = new Bench({}, null, { ...SOURCE, open });
-    if (!hasLeader) bench.replica.leaderId = 0n;
-    const call = bench.open(MaintenanceService.snapshot.path);
-    bench.send(call, EMPTY_BYTES);
-    return { replica: bench.replica, call, open };
-  }
-
-  test('waits for the number', () => {
-    const { replica, call, open } = request();
-    replica.advance(2_500);
-    expect(open).not.toHaveBeenCalled();
-    replica.raiseFeature(FEATURE_SUPPORTED);
-    replica.advance(100);
-    expect(call.ended?.code).toBe(Status.OK);
-  });
-
-  test('still saves the data if the number is never set', () => {
-    expect(request(false).call.ended?.code).toBe(Status.OK);
-    const { replica, call } = request();
-    replica.advance(10_000);
-    expect(call.ended?.code).toBe(Status.OK);
-  });
-});

@@ -15,11 +15,9 @@ import {
   type StatusCode,
   sendChunked,
 } from '@conclave/base';
-import { Feature } from '@conclave/statemachine';
 import { SnapshotRequest, SnapshotResponse, putNumber, sizeOfNumber } from '@conclave/wire';
 import type { BackupBytes, BackupSource } from '../options.js';
 import { ServerStreamingCall } from '../call/streaming-call.js';
-import { awaitFeature } from './upgrade.js';
 
 const ERROR_CODES = {
   'too-many': Status.RESOURCE_EXHAUSTED,
@@ -35,7 +33,6 @@ export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
   #startMs = 0;
   #waitingForCredit = false;
   #cancel: (() => void) | null = null;
-  #cancelWait: (() => void) | null = null;
   #source: BackupSource | null = null;
   #reading: BackupBytes | null = null;
 
@@ -49,12 +46,7 @@ export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
       const text = `conclave: metadata ${BACKUP_POSITION} must have the form <id>:<offset>`;
       return this.end(Status.INVALID_ARGUMENT, text);
     }
-    const { machine, leaderId } = this.api.replica;
-    if (machine.feature > 0 || leaderId === 0n) return this.#open(source, position);
-    // A new cluster is about to set its feature number. Without it, a restore would reuse revisions.
-    this.#cancelWait = awaitFeature(this.api, Feature.REVISION_GAP, () =>
-      this.#open(source, position),
-    );
+    this.#open(source, position);
   }
 
   drained(): void {
@@ -111,7 +103,6 @@ export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
   }
 
   protected release(code: StatusCode): void {
-    this.#cancelWait?.();
     this.#cancel?.();
     this.#cancel = null;
     if (this.#reading !== null) this.#source?.close(this.#reading, code !== Status.OK);

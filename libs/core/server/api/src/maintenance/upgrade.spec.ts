@@ -1,12 +1,11 @@
-import { AUTOMATIC_FEATURE_MAX as OLD, FEATURE_SUPPORTED as NEW } from '@conclave/statemachine';
+import { FEATURE_SUPPORTED as NEW } from '@conclave/statemachine';
 import { ClusterMemberAttrSetRequest, FeatureSet, RequestField } from '@conclave/wire';
-import type { UnaryCall } from '../call/unary-call.js';
-import { type ApiContext, bareProposal } from '../context.js';
-import { failureOf } from '../error-table.js';
+import { bareProposal } from '../context.js';
 import { Bench } from '../testing/bench.js';
 import { MEMBER_ID } from '../testing/fake-replica.js';
-import { requireFeature } from './upgrade.js';
 
+/** The fake replica serves at any number, so this stands for the previous release. */
+const OLD = NEW - 1;
 const FINALIZE = '/conclave.Upgrade/Finalize';
 const HOLD = '/conclave.Upgrade/Hold';
 const NOTHING_TO_HOLD = /^9 conclave: there is no upgrade to hold/;
@@ -57,17 +56,4 @@ test('Hold fails if the leader proposed finalization before it applied the hold'
     return propose(proposal, timeoutMs, done);
   };
   expect(bench.status(HOLD)).toMatch(NOTHING_TO_HOLD);
-});
-
-test('a request for a disabled feature names the command that enables it', () => {
-  const { replica } = upgraded();
-  const api = { replica, linearizable: (_: unknown, read: () => void) => read() };
-  const outcomes: string[] = [];
-  const call: Pick<UnaryCall, 'fail'> = { fail: (code) => outcomes.push(failureOf(code).message) };
-  for (const feature of [OLD, NEW]) {
-    requireFeature(api as unknown as ApiContext, call as UnaryCall, feature, () =>
-      outcomes.push('ok'),
-    );
-  }
-  expect(outcomes).toEqual(['ok', expect.stringMatching(/run conclavectl upgrade finalize$/)]);
 });

@@ -1,7 +1,6 @@
-/** The Upgrade service, and the check for features that an upgrade has not yet enabled. */
+/** The Upgrade service. */
 import { Status, escapeText, hexId } from '@conclave/base';
-import type { Cancel } from '@conclave/replica';
-import { type MemberRecord, needsFinalization } from '@conclave/statemachine';
+import type { MemberRecord } from '@conclave/statemachine';
 import {
   FeatureSet,
   FinalizeUpgradeRequest,
@@ -13,50 +12,7 @@ import {
 } from '@conclave/wire';
 import type { UnaryCall } from '../call/unary-call.js';
 import type { ApiContext } from '../context.js';
-import { pollUntil } from '../forwarding/member-link.js';
 import { serveAtMember } from '../forwarding/to-member.js';
-
-const FEATURE_POLL_MS = 50;
-/** An existing cluster raises its number within this time of the upgrade of its last member. */
-const RAISE_MS = 3_000;
-
-/**
- * Waits for the feature number, which a new cluster sets within a few seconds of its first election. It
- * does not wait if a member of an older release prevents `feature`.
- */
-export function awaitFeature(
-  { replica, requestTimeoutMs }: ApiContext,
-  feature: number,
-  done: (isEnabled: boolean) => void,
-): Cancel {
-  const { machine } = replica;
-  const isEnabled = (): boolean => machine.feature >= feature;
-  const isOlder = (member: MemberRecord): boolean => member.feature > 0 && member.feature < feature;
-  const isDecided = (): boolean => isEnabled() || machine.members.some(isOlder);
-  const timeoutMs = machine.feature === 0 ? requestTimeoutMs : RAISE_MS;
-  const timing = { intervalMs: FEATURE_POLL_MS, timeoutMs };
-  return pollUntil(replica, timing, isDecided, () => done(isEnabled()));
-}
-
-/** Calls `next` if the cluster has enabled `feature`, and otherwise fails the call. */
-export function requireFeature(
-  api: ApiContext,
-  call: UnaryCall,
-  feature: number,
-  next: () => void,
-): void {
-  const { machine } = api.replica;
-  if (machine.feature >= feature) return next();
-  const decide = (): void => {
-    if (machine.feature >= feature) next();
-    else call.fail(needsFinalization(feature) ? 'upgrade-not-finalized' : 'upgrade-incomplete');
-  };
-  // This member may not have applied the cluster's feature number yet.
-  api.linearizable(call, () => {
-    if (machine.feature > 0) decide();
-    else call.hold(() => awaitFeature(api, feature, decide));
-  });
-}
 
 export function finalize(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   FinalizeUpgradeRequest.decode(body);
@@ -99,7 +55,7 @@ function obstacleOf({ replica }: ApiContext, member: MemberRecord, feature: numb
 /**
  * A successful hold guarantees that no automatic finalization follows. The leader may have proposed one
  * just before it applied the hold, so the hold runs on the leader and is written twice: the second
- * entry follows any such proposal. A leader with release 356e954 never finalizes, and has no such RPC.
+ * entry follows any such proposal.
  */
 export function hold(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   HoldUpgradeRequest.decode(body);
@@ -118,8 +74,6 @@ export function hold(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
       api.reply(call, HoldUpgradeResponse.encode({ header: null, feature: machine.feature }));
     };
     if (leaderId === 0n) return call.fail('no-leader');
-    const leader = machine.members.find(({ id }) => id === leaderId);
-    const servingId = needsFinalization(leader?.feature ?? 0) ? leaderId : replica.memberId;
-    serveAtMember(api, call, servingId, body, () => write(() => write(reply)));
+    serveAtMember(api, call, leaderId, body, () => write(() => write(reply)));
   });
 }

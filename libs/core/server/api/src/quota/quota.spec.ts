@@ -42,16 +42,6 @@ class QuotaBench extends Bench {
   }
 }
 
-test('a cluster with an older member refuses to set a quota, and proposes nothing', () => {
-  const bench = new Bench();
-  bench.replica.raiseFeature(Feature.ISOLATION - 1);
-  const { appliedIndex } = bench.replica;
-  expect(bench.status(SET, { prefix: encodeUtf8('a') })).toMatch(
-    /^9 .*conclavectl upgrade status$/,
-  );
-  expect(bench.replica.appliedIndex).toBe(appliedIndex);
-});
-
 test('invalid requests are rejected', () => {
   const bench = new QuotaBench();
   const prefix = encodeUtf8('a');

@@ -1,5 +1,5 @@
 /** The Quota service, which manages the quotas by key prefix. */
-import { Feature, isValidQuota } from '@conclave/statemachine';
+import { isValidQuota } from '@conclave/statemachine';
 import {
   type Priority,
   QuotaListRequest,
@@ -10,20 +10,15 @@ import {
 } from '@conclave/wire';
 import type { UnaryCall } from '../call/unary-call.js';
 import type { ApiContext } from '../context.js';
-import { requireFeature } from '../maintenance/upgrade.js';
 
 export function quotaSet(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   if (!isValidQuota(QuotaSetRequest.decode(body))) return call.fail('invalid-quota');
-  propose(api, call, RequestField.QUOTA_SET, body);
+  api.write(call, RequestField.QUOTA_SET, body);
 }
 
 export function quotaRemove(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   QuotaRemoveRequest.decode(body);
-  propose(api, call, RequestField.QUOTA_REMOVE, body);
-}
-
-function propose(api: ApiContext, call: UnaryCall, field: number, body: Uint8Array): void {
-  requireFeature(api, call, Feature.ISOLATION, () => api.write(call, field, body));
+  api.write(call, RequestField.QUOTA_REMOVE, body);
 }
 
 export function quotaList(api: ApiContext, call: UnaryCall, body: Uint8Array): void {

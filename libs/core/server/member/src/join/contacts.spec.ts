@@ -1,4 +1,3 @@
-import { Feature } from '@conclave/statemachine';
 import { JoinCluster } from '../testing/join-cluster.js';
 
 const NOT_NAMED = "which this member's configuration does not name";
@@ -46,10 +45,4 @@ test.each([
   const cluster = JoinCluster.running(1);
   cluster.start(4, { initial: [1], configured });
   cluster.untilVoting(4);
-});
-
-test('a cluster without a discovery token does not admit an earlier release that has one', () => {
-  const cluster = JoinCluster.running(1);
-  const host = cluster.start(4, { initial: [1], token: '', feature: Feature.EPOCHS - 1 });
-  cluster.until(() => host.reason.includes('it has no discovery token'));
 });

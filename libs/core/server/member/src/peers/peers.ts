@@ -44,6 +44,8 @@ import { RejectedPeers } from './rejected-peers.js';
 const FETCH_INTERVAL_MS = 1_000;
 /** Several heartbeat intervals. */
 const ACTIVE_MS = 1_000;
+/** A refused process connects again within this time. */
+const OLDER_RELEASE_MS = 3_000;
 
 /** The connections between members. */
 export interface PeerNetwork {
@@ -81,6 +83,8 @@ export interface PeerNetworkEvents {
   /** The connection on which this peer sends has closed, and none has replaced it. */
   closed(from: bigint): void;
   refused(to: bigint, code: RefusalCode, text: string, timeline?: TimelineStamp): void;
+  /** A handshake, even a refused one, has shown whether this member runs an older release. */
+  releaseSeen(id: bigint, isOlder: boolean): void;
   /** This member has opened a connection on behalf of a peer that cannot reach it. */
   dialedInReverse(): void;
   acceptSnapshot(from: bigint, stream: IncomingStream): IncomingEvents;
@@ -141,6 +145,8 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
   /** When the last Raft message of each member arrived. */
   readonly #heardMs = new Map<bigint, number>();
   readonly #connectedSinceMs = new Map<bigint, number>();
+  /** The time of each peer's last handshake, if that showed an older release. */
+  readonly #olderReleaseMs = new Map<bigint, number>();
 
   constructor(ports: PeersPorts, known: readonly KnownPeer[]) {
     this.#ports = ports;
@@ -175,6 +181,19 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
 
   receivedMs(id: bigint): number {
     return this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY;
+  }
+
+  runsOlderRelease(id: bigint): boolean {
+    const seenMs = this.#olderReleaseMs.get(id);
+    if (seenMs === undefined) return false;
+    const silentMs = this.#ports.clock.monotonicMs() - Math.max(seenMs, this.receivedMs(id));
+    return this.#connectedSinceMs.has(id) || silentMs < OLDER_RELEASE_MS;
+  }
+
+  releaseSeen(id: bigint, isOlder: boolean): void {
+    if (isOlder && this.#linked.has(id))
+      this.#olderReleaseMs.set(id, this.#ports.clock.monotonicMs());
+    else this.#olderReleaseMs.delete(id);
   }
 
   roundTripMs(id: bigint): number {
@@ -381,6 +400,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       this.#linked.delete(id);
       this.#advertisedUrls.delete(id);
       this.#heardMs.delete(id);
+      this.#olderReleaseMs.delete(id);
       this.#network.removePeer(id);
       this.#connectedSinceMs.delete(id);
     }

@@ -272,7 +272,7 @@ test('a member whose flags were corrected too late waits, and joins with the ear
   expect(late.outcome).toMatchObject({ restorePoint: 'latest', memberId: 3n });
 });
 
-test('a restore that an earlier release began continues, with a warning', () => {
+test('a stored decision without its restore flags continues, with a warning', () => {
   const cluster = new JoinCluster(2);
   const members = [1n, 2n].map((id) => ({
     id,
@@ -285,7 +285,7 @@ test('a restore that an earlier release began continues, with a warning', () => 
     cluster.start(Number(id), { restorePoint: 'new' });
   }
   cluster.untilVoting(1, 2);
-  const warnings = [{ message: expect.stringContaining('an earlier release chose') }];
+  const warnings = [{ message: expect.stringContaining('but not its flags') }];
   expect(cluster.host(1).outcome).toMatchObject({ restorePoint: 'old', warnings });
 });
 

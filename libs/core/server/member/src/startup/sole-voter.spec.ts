@@ -1,6 +1,6 @@
 import { NO_PROBE } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
-import { Feature, type GapMode, StateMachine } from '@conclave/statemachine';
+import { FEATURE_MIN, type GapMode, StateMachine } from '@conclave/statemachine';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import {
   ClusterMemberAttrSetRequest,
@@ -33,11 +33,11 @@ function forced(feature: number, gap: GapMode, epochId: number | null = null): S
   const log = { hardState: { term: 1 }, lastIndex: entries.length, append } as DurableLog;
   becomeSoleVoter(
     { log, clusterId: 7n, memberId: 1n, incarnation: 1n },
-    { gap, epochId },
+    { gap, epochId, feature },
     NO_PROBE,
     () => {},
   );
-  publish(1n, Feature.REVISION_GAP);
+  publish(1n, FEATURE_MIN);
 
   const scheduler = new TaskQueue();
   const ports = { engine: new MemoryEngine(scheduler), scheduler, probe: NO_PROBE };
@@ -52,10 +52,11 @@ function forced(feature: number, gap: GapMode, epochId: number | null = null): S
 }
 
 test.each<[number, GapMode, number, number]>([
-  [11, 'on', 11, 5_001],
-  [11, 'off', 11, 2],
-  [10, 'on', 10, 2],
-  [10, 'finalize', 11, 5_001],
+  [14, 'on', 14, 5_001],
+  [14, 'off', 14, 2],
+  [10, 'on', 14, 5_001],
+  [10, 'off', 14, 2],
+  [10, 'finalize', 14, 5_001],
 ])(
   'feature number %i with --revision-gap=%s becomes %i, and the next write gets revision %i',
   (before, gap, after, revision) => {

@@ -3,7 +3,7 @@ import { type Probe, hexId, type Index, type Term } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import type { MemberIdentity } from '@conclave/recovery';
 import { soleVoterEntry } from '@conclave/replica';
-import { Feature, type GapMode, epochEntryData } from '@conclave/statemachine';
+import { FEATURE_MIN, type GapMode, epochEntryData } from '@conclave/statemachine';
 import {
   ClusterMemberAttrSetRequest,
   type Entry,
@@ -18,6 +18,8 @@ import {
 export interface ForceOptions {
   readonly gap: GapMode;
   readonly epochId: number | null;
+  /** A lower bound of the cluster's feature number. */
+  readonly feature: number;
   /** The number of standbys that may rejoin. */
   readonly removedStandbys?: number;
   /** False if `conclavectl recover` has requested this instead of `--force-new-cluster`. */
@@ -77,13 +79,10 @@ export function soleVoterEntries(
   return entries;
 }
 
-/**
- * The feature number is not known until the log is applied. If it is too low, every release applies
- * `RecoveryStart` as a no-op, so a downgrade is still possible.
- */
+/** Below `FEATURE_MIN`, `RecoveryStart` lacks some or all of its effects, so the raise precedes it. */
 function recoveryRequests(
   { memberId, incarnation }: MemberIdentity,
-  { gap, removedStandbys = 0 }: ForceOptions,
+  { gap, feature: stored, removedStandbys = 0 }: ForceOptions,
 ): Uint8Array[] {
   const request = (field: number, body: Uint8Array): Uint8Array =>
     encodeInternalRaftRequest(RequestHeader.create({}), field, body);
@@ -91,9 +90,9 @@ function recoveryRequests(
     RecoveryStart.create({ skipsRevisions: gap !== 'off', removedStandbys }),
   );
   const start = request(RequestField.RECOVERY_START, recovery);
-  if (gap !== 'finalize') return [start];
-  // Finalization requires that the member has published its support, which it may never have done.
-  const feature = Feature.REVISION_GAP;
+  if (stored >= FEATURE_MIN) return [start];
+  // The raise requires that the member has published its support, which it may never have done.
+  const feature = FEATURE_MIN;
   const support = ClusterMemberAttrSetRequest.create({ memberID: memberId, incarnation, feature });
   return [
     request(RequestField.CLUSTER_MEMBER_ATTR_SET, ClusterMemberAttrSetRequest.encode(support)),

@@ -104,7 +104,13 @@ export class Startup {
         ...(flags.request?.point && { isRestoring: true }),
       };
     }
-    const { committed, damage: _damage, salvage: _salvage, ...summary } = contents;
+    const {
+      committed,
+      damage: _damage,
+      salvage: _salvage,
+      upgrade: _upgrade,
+      ...summary
+    } = contents;
     const { clusterId, memberId } = data.identity;
     const autoJoins = flags.autoJoin !== null;
     const isForcing = request !== undefined || forceOutcome(facts) === null;
@@ -315,7 +321,9 @@ export class Startup {
     // The standbys of a copy belong to its original.
     const members = type === 'force' ? (contents?.members ?? []) : [];
     const removedStandbys = members.filter((m) => m.isStandby && m.id !== memberId).length;
-    return { gap: this.#flags.revisionGap, epochId, removedStandbys, hasFlag: this.#hasForceFlag };
+    const feature = contents?.clusterFeature ?? 0;
+    const gap = this.#flags.revisionGap;
+    return { gap, epochId, feature, removedStandbys, hasFlag: this.#hasForceFlag };
   }
 
   #announce({ type, reason, warnings = [] }: Plan): void {

@@ -33,6 +33,6 @@ export interface RemoteCluster {
     readonly isLearner?: boolean;
     readonly hasStarted?: boolean;
   })[];
-  /** Earlier releases do not report this. */
+  /** Absent while the process waits to start. */
   readonly hasLeader?: boolean;
 }

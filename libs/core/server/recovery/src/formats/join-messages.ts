@@ -1,5 +1,4 @@
 /** The messages of automatic joining (ADR 20). Every request is idempotent. */
-import { Feature } from '@conclave/statemachine';
 import type { TimelinePosition } from '@conclave/wire';
 import type { KnownPeer } from './identities.js';
 import {
@@ -33,7 +32,7 @@ export interface AddRequest extends RequestBase {
   readonly feature: number;
   /** The sender replaces a permanent learner. */
   readonly staysLearner: boolean;
-  /** With this many voters, the sender joins only as a replacement. Earlier releases ignore it. */
+  /** With this many voters, the sender joins only as a replacement. */
   readonly votersMax?: number | undefined;
   /** See `UnusableData`. */
   readonly committed?: TimelinePosition | undefined;
@@ -67,7 +66,7 @@ export interface BootstrapDecision {
   readonly members: readonly InitialIncarnation[];
   /** Identifies the backup that every initial member starts from. Null for an empty cluster. */
   readonly restorePoint: string | null;
-  /** The restore flags that all initial members had. Earlier releases omit them. */
+  /** The restore flags that all initial members had. A stored decision may lack them. */
   readonly restoreFlags?: string | undefined;
 }
 
@@ -103,7 +102,7 @@ export interface MemberStatus {
   readonly decision: BootstrapDecision | null;
   /** See `JoinRecord`. */
   readonly createdWith?: string | undefined;
-  /** A forced start has removed a standby, which may rejoin. Earlier releases omit it. */
+  /** A forced start has removed a standby, which may rejoin. */
   readonly awaitsStandby?: boolean | undefined;
 }
 
@@ -123,7 +122,7 @@ export type JoinResponse =
 
 export type JoinReply =
   | JoinResponse
-  /** The peer runs without `--auto-join`, or an earlier release. */
+  /** The peer runs without `--auto-join`. */
   | { readonly type: 'unsupported' }
   | { readonly type: 'unreachable'; readonly error: string };
 
@@ -155,11 +154,8 @@ export function wait(reason: string): JoinResponse {
 
 /** Returns the response to a request that is meant for another cluster, or null. */
 export function checkToken(request: JoinRequest, own: string): JoinResponse | null {
-  if (request.token === own || own === '') return null;
-  if (request.token !== '') return wait('it has a different --initial-cluster-token');
-  // An earlier release joins any cluster that reaches it, whatever its discovery token names.
-  const isUnchecked = request.type === 'add' && request.feature < Feature.EPOCHS;
-  return isUnchecked ? wait('it has no discovery token; upgrade this member to join it') : null;
+  const isOther = request.token !== own && request.token !== '' && own !== '';
+  return isOther ? wait('it has a different --initial-cluster-token') : null;
 }
 
 /** Describes a reply that is not the expected one, for the log. */
@@ -168,7 +164,7 @@ export function describeReply(reply: JoinReply): string {
     case 'unreachable':
       return `it is unreachable (${reply.error})`;
     case 'unsupported':
-      return 'it runs without --auto-join, or an earlier release';
+      return 'it runs without --auto-join';
     case 'wait':
     case 'rejected':
       return reply.reason;

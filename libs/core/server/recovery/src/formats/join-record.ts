@@ -45,7 +45,7 @@ export interface JoinRecord {
   /** The incarnation that the data directory will have. It is reset to 0 before the member runs. */
   readonly incarnation: bigint;
   readonly decision: BootstrapDecision | null;
-  /** A digest of the flags that `decision` came from. Earlier releases omit it. */
+  /** A digest of the flags that `decision` came from. Without it, any flags match. */
   readonly flagsDigest?: number | undefined;
   /** The restore flags that created the cluster. Initial members have them in `decision` instead. */
   readonly createdWith?: string | undefined;

@@ -21,7 +21,7 @@ export const flag: Schema<boolean> = (value) => {
   return value as boolean;
 };
 
-/** A flag that earlier releases omit. */
+/** A flag that is false if it is absent. */
 export const optionalFlag: Schema<boolean> = (value) => flag(value ?? false);
 
 export const count: Schema<number> = (value) => {
@@ -45,7 +45,6 @@ export function nullable<T>(schema: Schema<T>): Schema<T | null> {
   return (value) => (value === null ? null : schema(value));
 }
 
-/** For a field that earlier releases do not write. */
 export function optional<T>(schema: Schema<T>): Schema<T | undefined> {
   return (value) => (value === undefined ? undefined : schema(value));
 }

@@ -31,34 +31,33 @@ export interface DataSummary {
   readonly lastTerm: Term;
   /** A lower bound. */
   readonly commitIndex: Index;
-  /** Of the whole log. Empty before the upgrade is finalized. */
+  /** Of the whole log. Empty until the cluster has its first epoch. */
   readonly epochs: readonly Epoch[];
   readonly members: readonly ListedMember[];
   /** Whether `--force-new-cluster` would be refused because of an earlier start. */
   readonly hasForceRecord: boolean;
-  /** A lower bound of the cluster's feature number. Releases before 0.4.0 omit it. */
+  /** A lower bound of the cluster's feature number. An unreadable state has neither this nor the next. */
   readonly clusterFeature?: number | undefined;
-  /** The ID of the cluster's continuous backup, or 0n if it has had none. Releases before 0.4.0 omit it. */
+  /** The ID of the cluster's continuous backup, or 0n if it has had none. */
   readonly archiveId?: bigint | undefined;
-  /** The peers with which a running member has found a fork. Earlier releases omit it. */
+  /** The peers with which a running member has found a fork. */
   readonly forkedPeers?: readonly bigint[] | undefined;
-  /** The members with a CORRUPT alarm. Only a running member of 0.4.0 or later reports them. */
+  /** The members with a CORRUPT alarm. Only a running member reports them. */
   readonly corrupt?: readonly bigint[] | undefined;
-  /** Whether a running member has `--auto-join`. Earlier releases omit it. */
+  /** Whether a running member has `--auto-join`. */
   readonly autoJoins?: boolean | undefined;
-  /** The names of the `RejectedPeers` of a running member. Releases before 0.5.0 omit this and the next. */
+  /** The names of the `RejectedPeers` of a running member. */
   readonly rejectedPeers?: readonly string[] | undefined;
   /** The URLs in a running member's `--initial-cluster` at which the cluster has no member. */
   readonly unlistedURLs?: readonly string[] | undefined;
   /** The `PeerScheme.obstacle` of a running member. */
   readonly tlsObstacle?: string | undefined;
-  /** Releases up to 0.6.0 omit it. */
   readonly lostAddress?: LostAddress | undefined;
   /** The index that each peer has acknowledged to this member. A shorter log was reverted. */
   readonly acknowledged?: readonly { readonly id: bigint; readonly index: Index }[] | undefined;
 }
 
-/** The plan of a process that waits to start, and its reason. Earlier releases omit both. */
+/** The plan of a process that waits to start, and its reason. */
 interface StartStatus {
   readonly plan?: string | undefined;
   readonly reason?: string | undefined;

@@ -33,7 +33,7 @@ test.each([
   ['lags', report([7], 15), 'same'],
   ['is ahead', report([7, 8, 9], 35), 'same'],
   ['has no epoch yet', report([], 3), 'unknown'],
-  ['runs an earlier release', { ...report([], 3), timeline: undefined }, 'same'],
+  ['reports no timeline', { ...report([], 3), timeline: undefined }, 'same'],
   ['has forked', report([7, 5], 22), 'other'],
   ['has continued an epoch that has ended', report([7], 99), 'other'],
   ['was restored', report([5], 10), 'other'],

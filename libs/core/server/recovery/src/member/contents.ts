@@ -12,6 +12,8 @@ export interface Contents extends Pick<
   readonly members: readonly (ListedMember & { readonly isStandby?: true | undefined })[];
   /** The last entry that is known to be committed. */
   readonly committed: TimelinePosition;
+  /** Absent if the state cannot be read. */
+  readonly upgrade?: StateSummary['upgrade'] | undefined;
   /** Why the member cannot run on this data, or null. */
   readonly damage: string | null;
   /** Set if the data is damaged, but `conclavectl recover continue` can use its state. */
@@ -65,6 +67,7 @@ export function readContents(state: StateSummary | string, scan: LogScan): Conte
     epochs,
     clusterFeature: known?.feature,
     archiveId: known?.archiveId,
+    upgrade: known?.upgrade,
     members,
     committed,
     damage,

@@ -3,10 +3,10 @@
  * independently of each other, so a peer that is not running cannot block the bootstrap.
  */
 import { hexId } from '@conclave/base';
-import { featureTooLow } from '@conclave/statemachine';
 import type { KnownPeer } from '../formats/identities.js';
 import type { BootstrapDecision } from '../formats/join-messages.js';
 import { waitForRestores } from './decide-restore.js';
+import { checkJoinedFeature } from './decide-upgrade.js';
 import {
   type BackupFacts,
   type PeerCopy,
@@ -179,8 +179,9 @@ function decideJoin(
     );
     return refuse(`${cannotFetch}: ${errors.join('; ')}`);
   }
-  const { clusterId, members, feature = 0 } = cluster;
-  if (feature > flags.feature) return refuse(featureTooLow(feature, flags.feature));
+  const { clusterId, members } = cluster;
+  const mismatch = checkJoinedFeature(flags, cluster);
+  if (mismatch !== null) return mismatch;
   if (members.length !== listed.length) {
     return refuse(
       'error validating peerURLs from the other members: member count is unequal ' +
@@ -206,8 +207,9 @@ function decideRejoin({ flags, peers, listedId }: StartFacts): Decision {
   if (peers === undefined) return observe('peers');
   const cluster = runningCluster(peers);
   if (cluster === undefined) return waitToJoin('no running member was found');
-  const { clusterId, members, feature = 0 } = cluster;
-  if (feature > flags.feature) return refuse(featureTooLow(feature, flags.feature));
+  const { clusterId, members } = cluster;
+  const mismatch = checkJoinedFeature(flags, cluster);
+  if (mismatch !== null) return mismatch;
   if (listedId === undefined) return observe('listedId');
   const listed = members.find(({ id }) => id === listedId);
   if (listed === undefined || listed.hasStarted) {

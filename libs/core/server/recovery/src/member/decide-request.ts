@@ -13,6 +13,7 @@ import {
 import type { DataCopy } from '../model/data-copy.js';
 import { isServing } from '../model/quorum.js';
 import { checkForce } from './decide-force.js';
+import { checkUpgrade } from './decide-upgrade.js';
 import { type StartFacts, type StartFlags, isUnknown, reportsOf } from './facts.js';
 import { sharesUrl } from './join-rule.js';
 import { type Decision, type Plan, observe, refuse, waitToJoin } from './plan.js';
@@ -101,7 +102,11 @@ function decideContinue(facts: StartFacts, request: RecoveryRequest): Decision {
   // Once this process listens, it would find itself.
   if (facts.twins === undefined) return observe('twins');
   const obstacle = checkForce(facts, data.identity, remains, request.accepted);
-  if (obstacle === null) return prepare(request, 'copy', 'copying the data');
+  if (obstacle === null) {
+    return (
+      checkUpgrade(facts, data.identity, remains) ?? prepare(request, 'copy', 'copying the data')
+    );
+  }
   return typeof obstacle === 'string' ? ignore(request, obstacle) : obstacle;
 }
 

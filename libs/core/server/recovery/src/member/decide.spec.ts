@@ -1,4 +1,5 @@
 /** Examples of each start-up decision. `decide.slow.spec.ts` checks the invariants on all facts. */
+import { FEATURE_MIN } from '@conclave/statemachine';
 import { START_FLAGS } from '@conclave/testkit';
 import type { BootstrapDecision, JoinReply, MemberStatus } from '../formats/join-messages.js';
 import { type UnusableData, newJoinRecord } from '../formats/join-record.js';
@@ -390,7 +391,7 @@ describe('a restart', () => {
       /^refuse\(running\): member 1 is already running.*another --name.*--backup-url/,
     ],
     [
-      'takes an earlier release at its old URL for itself',
+      'takes a process without an ID at its old URL for itself',
       { twins: [report({})] },
       /^refuse\(running\)/,
     ],
@@ -447,6 +448,77 @@ describe('a restart', () => {
       /^refuse: .*from a copy.*already in use/,
     ],
   ]);
+});
+
+describe('data below the required feature number', () => {
+  const OLD = FEATURE_MIN - 1;
+  const stored = (feature: number, heldFeature = 0) => ({
+    ...CONTENTS,
+    upgrade: { feature, heldFeature },
+  });
+  const held = { contents: stored(OLD, FEATURE_MIN) };
+  const older = peer({ feature: OLD, isOlderRelease: true, hasLeader: true });
+  const approved = { approvedFeature: FEATURE_MIN };
+  const RUNNING =
+    /^refuse: .*from 13 to 14.*an older release is running \(http:\/\/m2\)\. To upgrade, save/;
+  const HELD = /^refuse: .*the upgrade is held.* with --finalize-upgrade=14 on each member/;
+  const request = {
+    ...REQUEST,
+    action: 'continue',
+    data: { incarnation: 11n, last: null },
+  } as const;
+  examples({ data: DATA, contents: stored(OLD) }, [
+    ['starts if the peers are down', {}, /^continue/],
+    ['starts beside this release', peer({ feature: OLD, isOlderRelease: false }), /^continue/],
+    ['starts beside another cluster', peer({ clusterId: 8n, isOlderRelease: true }), /^continue/],
+    ['is refused beside an older member', older, RUNNING],
+    ['is refused beside an older member that waits', peer({ isOlderRelease: true }), RUNNING],
+    ['is refused beside an older member despite the flag', { ...older, flags: approved }, RUNNING],
+    ['is refused if it is held', held, HELD],
+    [
+      'names the flag beside an older member too',
+      { ...held, ...older },
+      /is running.*--finalize-upgrade=14/,
+    ],
+    [
+      'is refused with the flag of an earlier upgrade',
+      { ...held, flags: { approvedFeature: OLD } },
+      HELD,
+    ],
+    [
+      'is refused without automatic finalization',
+      { flags: { finalizesManually: true } },
+      /^refuse: .*is never/,
+    ],
+    ['starts with the flag although it is held', { ...held, flags: approved }, /^continue/],
+    ['ignores a hold that has ended', { contents: stored(OLD, OLD) }, /^continue/],
+    [
+      'ignores its hold if the cluster was finalized meanwhile',
+      { ...held, ...peer({ feature: FEATURE_MIN, isOlderRelease: true }) },
+      /^continue/,
+    ],
+    ['is forced', { flags: { force: true } }, /^force/],
+    ['is not forced if it is held', { ...held, flags: { force: true } }, HELD],
+    ['does not continue alone if it is held', { request, remains: held.contents }, HELD],
+  ]);
+
+  examples({ flags: { onlyJoins: true }, listedId: 1n }, [
+    ['is not joined while an older release serves it', older, RUNNING],
+    [
+      'is joined once the previous release has finalized it',
+      peer({ feature: FEATURE_MIN, isOlderRelease: true, hasLeader: true }),
+      /^join/,
+    ],
+  ]);
+
+  test.each([
+    [OLD, 'observe'],
+    [FEATURE_MIN, 'continue'],
+    [0, 'continue'],
+  ])('at number %i, a restart that has not queried its peers decides to %s', (feature, type) => {
+    const { peers: _peers, ...facts } = FACTS;
+    expect(decideStart({ ...facts, data: DATA, contents: stored(feature) }).type).toBe(type);
+  });
 });
 
 describe('--force-new-cluster', () => {
@@ -657,7 +729,7 @@ describe('--auto-join', () => {
       ],
       ["follows a peer's decision", decided({}), /^bootstrap: .*$/],
       [
-        'follows a decision of an earlier release',
+        'follows a decision that lacks the restore flags',
         decided({ restoreFlags: undefined }),
         /^bootstrap: .*$/,
       ],

@@ -28,6 +28,7 @@ import {
 } from './decide-force.js';
 import { decideRequest } from './decide-request.js';
 import { checkRestoreFlags } from './decide-restore.js';
+import { checkUpgrade } from './decide-upgrade.js';
 import { type MixedData, type StartFacts, isUnknown, reportsOf } from './facts.js';
 import { sharesUrl } from './join-rule.js';
 import { type Decision, type Warning, observe, refuse, warn } from './plan.js';
@@ -111,12 +112,15 @@ function decideRestart(facts: StartFacts, self: MemberIdentity, mixed: MixedData
   const contents = mixed?.point?.contents ?? facts.contents;
   if (contents === undefined) return observe('contents');
   const reason = `${facts.flags.dataDir} holds member ${hexId(self.memberId)} of cluster ${hexId(self.clusterId)}`;
-  const decision =
+  const plan: Decision =
     checkCopyBackup(facts) ??
     decideCopy(facts, self, contents) ??
     checkOwner(facts, self, contents) ??
     checkTwins(facts, self, contents) ??
     (facts.flags.force ? decideForce(facts, self, contents) : { type: 'continue', reason });
+  const runs = plan.type === 'continue' || plan.type === 'force' || plan.type === 'copy';
+  const decision =
+    (runs ? checkUpgrade(facts, self, contents, plan.type === 'copy') : null) ?? plan;
   return mixed === null ? decision : warn(decision, mixedWarning(mixed, contents));
 }
 
@@ -178,7 +182,7 @@ function checkTwins(
   if (members.length <= 1 || ('isInUse' in facts.data && facts.data.isInUse)) return null;
   if (facts.twins === undefined) return observe('twins');
   const twin = reportsOf(facts.twins).find(({ clusterId, memberId, url }) => {
-    // An earlier release reports no ID, and a shared address can lead to another member.
+    // A report may lack the ID, and a shared address can lead to another member.
     const assumed = facts.flags.advertisePeerURLs.includes(url) ? null : self.memberId;
     return clusterId === self.clusterId && (memberId ?? assumed) === self.memberId;
   });

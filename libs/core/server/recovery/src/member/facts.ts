@@ -51,6 +51,10 @@ export interface StartFlags extends BootstrapFlags {
   } | null;
   /** The highest feature number that this build supports. */
   readonly feature: number;
+  /** Whether `--auto-finalize-after` is `never`. */
+  readonly finalizesManually: boolean;
+  /** The value of `--finalize-upgrade`, or 0. */
+  readonly approvedFeature: number;
   /** The request of `conclavectl recover` that has set some of these flags. */
   readonly request?: RecoveryRequest;
 }
@@ -107,10 +111,12 @@ export interface ConfiguredMembers<T = ConfiguredMember> {
   readonly obstacle?: { readonly reason: string; readonly advice: string } | null;
 }
 
-/** What a process with data reports on its peer port. Earlier releases omit the optional fields. */
+/** What a process with data reports on its peer port. */
 export interface PeerReport extends RemoteCluster {
   /** Absent while the process waits to start. */
   readonly feature?: number;
+  readonly isOlderRelease?: boolean;
+  /** This and the next two are absent if the process did not serve its recovery status. */
   readonly memberId?: bigint;
   readonly commitIndex?: Index;
   /** It is about to apply `--force-new-cluster`. */

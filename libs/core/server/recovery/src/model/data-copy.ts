@@ -52,7 +52,7 @@ export function copyOfSummary({ origin, appliedIndex, epochs }: TimelineSummary)
   return { type: 'summary', ...position, origin, epochs };
 }
 
-/** A log of which only the length is known. Earlier releases do not report even that. */
+/** A log of which at most the length is known. */
 export function copyAt<T extends Partial<DataCopy>>(
   index: Index | undefined,
   owner: T,

@@ -11,7 +11,7 @@ const peer = (url: string, memberId?: bigint): DataCopy => copyAt(0, { url, memb
 
 test.each([
   ['a voter', peer('m2', 2n), 'yes', 'yes'],
-  ['a voter of an earlier release', peer('m2'), 'yes', 'yes'],
+  ['a voter that reports no ID', peer('m2'), 'yes', 'yes'],
   ['a voter at another URL', peer('m9', 2n), 'yes', 'no'],
   ["another member at a voter's URL", peer('m2', 9n), 'no', 'yes'],
   ['a learner', peer('m4', 4n), 'no', 'no'],

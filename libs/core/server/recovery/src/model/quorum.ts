@@ -5,7 +5,7 @@ import { areForked } from './timelines.js';
 
 export interface QuorumRule {
   /**
-   * With `id`, a copy votes under its member ID, or by its URL if an earlier release reports no ID.
+   * With `id`, a copy votes under its member ID, or by its URL if it has reported no ID.
    *
    * With `address`, any process at a voter's URL counts as that voter. `--force-new-cluster` uses this, because
    * such a process may be the voter's replacement, which the list does not have yet.

@@ -6,7 +6,6 @@
  * - A member gives up its data only after another member has a quorum.
  */
 import type { Index } from '@conclave/base';
-import { Feature } from '@conclave/statemachine';
 import type { Risk } from '../formats/recovery-request.js';
 import type { ListedMember } from '../formats/recovery-status.js';
 import { sharesUrl } from '../member/join-rule.js';
@@ -35,8 +34,6 @@ export type RecoveryStep =
   | (Acceptance & {
       readonly type: 'force';
       readonly member: StepTarget;
-      /** False if the copy may need `--revision-gap finalize` for a revision gap. */
-      readonly supportsRevisionGap: boolean;
     })
   | { readonly type: 'start-forced'; readonly member: StepTarget }
   /** Runs `recover rejoin`. */
@@ -132,10 +129,9 @@ export function forceSteps(copy: MemberCopy, situation: Situation): RecoveryStep
     .map((one) => targetOf(one, situation));
   const joining = { via: member, replaces: false, autoJoins: hasAutoJoin(situation) };
   const joins = others.map((one): RecoveryStep => ({ type: 'join', member: one, ...joining }));
-  const supportsRevisionGap = (copy.clusterFeature ?? 0) >= Feature.REVISION_GAP;
   const steps: RecoveryStep[] = [
     { type: 'stop-all', members: [member, ...others] },
-    { type: 'force', member, supportsRevisionGap, ...acceptanceOf(copy, situation, false) },
+    { type: 'force', member, ...acceptanceOf(copy, situation, false) },
     { type: 'start-forced', member },
   ];
   if (serving !== undefined)

@@ -53,7 +53,7 @@ export type Copy = MemberCopy | ArchiveCopy;
 export interface Survey {
   /** After `selectCluster`, all are of one cluster. Running members come first, and the backup last. */
   readonly copies: readonly Copy[];
-  /** Running members that do not report their log position, such as those of an earlier release. */
+  /** Running members whose log position could not be read. */
   readonly uncompared: readonly string[];
   /** Directories and waiting processes that have data, but no comparable log position. */
   readonly unreadable: readonly string[];

@@ -1,5 +1,4 @@
 import type { RawNode } from '@conclave/raft';
-import { Feature } from '@conclave/statemachine';
 import type { ReplicaView } from '../types.js';
 import { FastElection } from './fast-election.js';
 
@@ -14,7 +13,7 @@ test.each([
     const campaign = jest.fn();
     const raft = { role: 'candidate', leader: 0, term: 2, voteRejections, campaign };
     const confState = { voters: Array.from({ length: voters }, (_, i) => BigInt(i + 1)) };
-    const machine = { feature: Feature.FAILOVER, confState };
+    const machine = { confState };
     const replica = {
       machine,
       memberId: 1n,

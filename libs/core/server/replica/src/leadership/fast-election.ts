@@ -12,7 +12,6 @@
  */
 import { type Term, quorumOf } from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
-import { Feature } from '@conclave/statemachine';
 import type { RaftMessage } from '@conclave/wire';
 import type { ReplicaOptions } from '../options.js';
 import type { ReplicaView } from '../types.js';
@@ -87,7 +86,7 @@ export class FastElection {
   }
 
   get #isEnabled(): boolean {
-    return this.#options.preVote && this.#replica.machine.feature >= Feature.FAILOVER;
+    return this.#options.preVote;
   }
 
   #canAttempt(voters: readonly bigint[]): boolean {

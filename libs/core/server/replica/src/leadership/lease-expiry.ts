@@ -1,5 +1,4 @@
 import { type Term, requestTimeoutMs } from '@conclave/base';
-import { Feature } from '@conclave/statemachine';
 import { LeaseCheckpointRequest, LeaseExpire, RequestField } from '@conclave/wire';
 import { proposal } from '../member-proposal.js';
 import type { ReplicaContext } from '../context.js';
@@ -62,10 +61,8 @@ export class LeaseExpiry {
     if (leases.hasExpiryBacklog(nowMs)) this.#context.replica.after(0, () => this.startPass());
   }
 
-  /** Checkpoints are written only if the whole cluster supports them. */
   proposeCheckpoints(nowMs: number): void {
     const { machine } = this.#context.replica;
-    if (machine.feature < Feature.LEASE_CHECKPOINT) return;
     while (this.#checkpointsInFlight < CHECKPOINT_ENTRIES_IN_FLIGHT_MAX) {
       const due = machine.leases.dueCheckpoints(nowMs, CHECKPOINTS_PER_ENTRY);
       if (due.length === 0) return;

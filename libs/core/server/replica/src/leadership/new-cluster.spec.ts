@@ -1,27 +1,31 @@
-/** A new cluster enables its features once a quorum runs. */
-import { AUTOMATIC_FEATURE_MAX, FEATURE_SUPPORTED } from '@conclave/statemachine';
-import { ClusterMemberAttrSetRequest, QuotaService, RequestField } from '@conclave/wire';
+/** A new cluster enables its features once a quorum runs, and serves only then. */
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { ClusterMemberAttrSetRequest, RequestField } from '@conclave/wire';
 import { ApiCluster } from '../../../api/src/testing/api-cluster.js';
 import { proposal } from '../member-proposal.js';
-import type { MiniMember } from '../testing/mini-cluster.js';
+import { MiniCluster, type MiniMember } from '../testing/mini-cluster.js';
 
-const OLD = AUTOMATIC_FEATURE_MAX;
 const NEW = FEATURE_SUPPORTED;
-const featureOf = (cluster: ApiCluster): number => cluster.currentLeader.running.machine.feature;
+const OLD = NEW - 1;
 const last = (cluster: ApiCluster) => cluster.members.at(-1) as MiniMember;
 
 test.each([
-  ['authentication', (cluster: ApiCluster) => cluster.enableAuthentication()],
-  [
-    'a quota',
-    (cluster: ApiCluster) => cluster.ok(QuotaService.set, { prefix: Uint8Array.of(1), maxKeys: 1 }),
-  ],
-])('the first request may enable %s', (_name, enable) => {
-  const cluster = new ApiCluster({ started: 2 });
-  const startMs = cluster.nowMs;
-  enable(cluster);
-  expect([featureOf(cluster), cluster.nowMs - startMs < 3_000]).toEqual([NEW, true]);
-});
+  { members: 1, started: 1 },
+  { members: 3, started: 3 },
+  { members: 3, started: 2 },
+])(
+  '$started of $members members are ready only at the current number, and without delay',
+  (options) => {
+    const cluster = new MiniCluster({ ...options, seed: 1 });
+    const running = cluster.members.flatMap(({ process }) => process ?? []);
+    const numbersAtReady: number[] = [];
+    for (const { readiness, replica } of running)
+      readiness.onChange(() => numbersAtReady.push(replica.machine.feature));
+    cluster.until('there is a leader', () => cluster.leader !== undefined);
+    cluster.until('all are ready', () => running.every(({ readiness }) => readiness.isReady), 300);
+    expect(numbersAtReady).toEqual(running.map(() => NEW));
+  },
+);
 
 test('the absent members are listed as unstarted, and reach the same state later', () => {
   const cluster = new ApiCluster({ members: 5, started: 3 }).settle();
@@ -34,28 +38,7 @@ test('the absent members are listed as unstarted, and reach the same state later
   expect([machine.members[4]?.name, last(cluster).running.machine.feature]).toEqual(['m5', NEW]);
 });
 
-test('a member that started and stopped does not delay the features', () => {
-  const cluster = new ApiCluster();
-  expect(featureOf(cluster)).toBe(0);
-  cluster.crash(cluster.followers[0] as MiniMember);
-  cluster.settle();
-});
-
-test('an older member that starts a moment later limits the feature number', () => {
-  const cluster = new ApiCluster({ started: 2, features: [NEW, NEW, OLD] });
-  cluster.advance(1_000);
-  cluster.start(last(cluster));
-  cluster.advance(10_000);
-  expect(featureOf(cluster)).toBe(OLD);
-});
-
-test('an older member of the quorum limits the feature number', () => {
-  const cluster = new ApiCluster({ started: 2, features: [NEW, OLD, NEW] });
-  cluster.advance(10_000);
-  expect(featureOf(cluster)).toBe(OLD);
-});
-
-test('an older member that starts too late stops before it applies the feature number', () => {
+test('an older member that starts later stops before it applies the feature number', () => {
   const cluster = new ApiCluster({ started: 2, features: [NEW, NEW, OLD] }).settle();
   cluster.start(last(cluster));
   expect(() => cluster.advance(5_000)).toThrow(`this cluster uses feature number ${NEW}`);

@@ -1,10 +1,11 @@
-import { AUTOMATIC_FEATURE_MAX, FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { FeatureSet, RequestField, UpgradeReport } from '@conclave/wire';
 import { proposal } from '../member-proposal.js';
 import { MiniCluster, type MiniMember } from '../testing/mini-cluster.js';
 
-const OLD = AUTOMATIC_FEATURE_MAX;
-const NEW = FEATURE_SUPPORTED;
+const OLD = FEATURE_SUPPORTED;
+/** A future release. */
+const NEW = OLD + 1;
 const seed = Number(process.env['SEED'] ?? 41);
 
 class UpgradeCluster extends MiniCluster {
@@ -55,19 +56,6 @@ describe(`automatic finalization (SEED=${seed})`, () => {
     expect(cluster.leader?.running.machine.upgrade.isPending).toBe(false);
   });
 
-  test('waits in a cluster of the old release that had never raised its number', () => {
-    const cluster = new UpgradeCluster([OLD, OLD, OLD], Number.POSITIVE_INFINITY);
-    cluster.crash(cluster.members[2] as MiniMember);
-    cluster.until('two members serve', () =>
-      cluster.members.every((m) => m.replica?.published ?? true),
-    );
-    cluster.restart(NEW, 0, 1);
-    expect(cluster.numbers).toEqual([0, 0]);
-    cluster.restart(NEW, 2);
-    cluster.advance(5_000);
-    expect(cluster.numbers).toEqual([OLD, OLD, OLD]);
-  });
-
   test('waits for the last member, and a downgrade restarts the delay', () => {
     const cluster = UpgradeCluster.ofOldRelease(10_000);
     cluster.restart(NEW, 0, 1);
@@ -79,6 +67,25 @@ describe(`automatic finalization (SEED=${seed})`, () => {
     cluster.restart(NEW, 0);
     cluster.advance(9_000);
     expect(cluster.numbers).toEqual([OLD, OLD, OLD]);
+    cluster.reach(NEW, 3_000);
+  });
+
+  test('waits for a member that is disconnected, because it may be downgrading', () => {
+    const cluster = UpgradeCluster.ofOldRelease(5_000);
+    cluster.restart(NEW, 0, 1, 2);
+    const follower = cluster.members.find((one) => one !== cluster.leader) as MiniMember;
+    // The follower's reports still arrive.
+    cluster.advance(4_500);
+    for (const { running } of cluster.members) {
+      if (running.isLeader)
+        jest
+          .spyOn(running, 'connectedForMs')
+          .mockImplementation((id) => Number(id !== follower.id));
+    }
+    cluster.advance(5_000);
+    expect(cluster.leader?.running.machine.upgrade.isDue).toBe(true);
+    expect(cluster.numbers).toEqual([OLD, OLD, OLD]);
+    jest.restoreAllMocks();
     cluster.reach(NEW, 3_000);
   });
 
@@ -95,7 +102,7 @@ describe(`automatic finalization (SEED=${seed})`, () => {
     cluster.reach(NEW, 10_000);
   });
 
-  test('stays held when the members that were old at the time lead, and after a downgrade', () => {
+  test('stays held when other members lead, and after a downgrade', () => {
     const cluster = UpgradeCluster.ofOldRelease(1);
     cluster.restart(NEW, 0);
     cluster.hold();
@@ -106,7 +113,6 @@ describe(`automatic finalization (SEED=${seed})`, () => {
     const [first] = cluster.members as [MiniMember];
     cluster.crash(first);
     cluster.until('another member leads', () => cluster.leader !== undefined);
-    expect(cluster.leader?.running.machine.upgrade.isHeld).toBe(false);
     cluster.restart(NEW, 0);
     cluster.advance(5_000);
     expect(cluster.numbers).toEqual([OLD, OLD, OLD]);

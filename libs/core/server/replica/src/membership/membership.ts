@@ -1,9 +1,10 @@
 import { type Index, assert, hexId } from '@conclave/base';
-import { Feature, type Applied, type MemberRecord, revisionBound } from '@conclave/statemachine';
+import { type Applied, type MemberRecord, revisionBound } from '@conclave/statemachine';
 import { ClusterMemberAttrSetRequest, RequestField } from '@conclave/wire';
 import type { ReplicaContext } from '../context.js';
 import { proposal } from '../member-proposal.js';
 import { REPLACE_ADVICE } from '../raft/watermarks.js';
+import { FeatureRaise } from './feature-raise.js';
 import { UpgradeReporter } from './upgrade-reporter.js';
 
 const RETRY_MS = 1_000;
@@ -14,6 +15,7 @@ const RETRY_MS = 1_000;
  */
 export class Membership {
   isLearner = false;
+  /** Set once this member has caught up, and the cluster has the feature number that it requires. */
   isPublished = false;
   readonly upgrade: UpgradeReporter;
   readonly #context: ReplicaContext;
@@ -21,12 +23,21 @@ export class Membership {
   readonly #log: { readonly forcedIndex: Index };
   /** The member list that the transport last received. */
   #linked: readonly MemberRecord[] = [];
+  readonly #raise: FeatureRaise;
+  readonly #onPublished: () => void;
   #isLinking = false;
+  #hasCaughtUp = false;
   #proposedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: ReplicaContext, log: { readonly forcedIndex: Index }) {
+  constructor(
+    context: ReplicaContext,
+    log: { readonly forcedIndex: Index },
+    onPublished: () => void,
+  ) {
     this.#context = context;
     this.#log = log;
+    this.#onPublished = onPublished;
+    this.#raise = new FeatureRaise(context);
     this.upgrade = new UpgradeReporter(context);
   }
 
@@ -64,9 +75,18 @@ export class Membership {
     this.#changed();
   }
 
-  /** Call this after applying entries, any of which may have changed a member's name or URLs. */
-  syncTransport(): void {
+  /** Call this after applying entries, any of which may have changed a member or the feature number. */
+  entriesApplied(): void {
     if (this.#context.machine.members !== this.#linked) this.#linkSoon();
+    this.#awaitFeature();
+  }
+
+  #awaitFeature(): void {
+    if (this.isPublished || !this.#hasCaughtUp) return;
+    const { machine, replica } = this.#context;
+    if (machine.feature < machine.featureMin) return this.#raise.poll(replica.nowMs);
+    this.isPublished = true;
+    this.#onPublished();
   }
 
   /**
@@ -104,17 +124,16 @@ export class Membership {
    * It first waits until a skipped entry is cut from the log, because a restart or a new member would
    * apply that entry. Automatic joining, too, uses only a leader that is published.
    */
-  publish(nowMs: number, published: () => void): void {
+  publish(nowMs: number): void {
+    this.#awaitFeature();
     const { options, replica, machine, log, clock, probe, fatal } = this.#context;
     const self = replica.leaderId === 0n ? undefined : this.#self;
     const { standby = false, skippedIndex = 0 } = options;
     if (self === undefined || log.cut.index < skippedIndex) return;
-    // A member that was published before the cluster had the feature is not a standby yet.
-    const lacksRole =
-      standby && self.isLearner && !self.isStandby && machine.feature >= Feature.STANDBY;
-    // The leader of a new cluster may have published this member as absent just after it started.
-    const isStale = lacksRole || (self.clientURLs.length === 0 && options.clientURLs.length > 0);
-    if ((this.isPublished && !isStale) || nowMs - this.#proposedMs < RETRY_MS) return;
+    // The role is ignored until the raise, for which the leader may also have published this member.
+    const lacksRole = standby && self.isLearner && !self.isStandby;
+    const isStale = lacksRole || self.clientURLs.join() !== options.clientURLs.join();
+    if ((this.#hasCaughtUp && !isStale) || nowMs - this.#proposedMs < RETRY_MS) return;
     this.#proposedMs = nowMs;
     const { memberId, clusterId, name, clientURLs, incarnation } = options;
     const body = ClusterMemberAttrSetRequest.encode(
@@ -128,7 +147,7 @@ export class Membership {
       }),
     );
     replica.proposeInternal(proposal(RequestField.CLUSTER_MEMBER_ATTR_SET, body), (result) => {
-      if (this.isPublished) return;
+      if (this.#hasCaughtUp) return;
       const local = {
         'local-member-id': hexId(memberId),
         'local-member-attributes': `{Name:${name} ClientURLs:[${clientURLs.join(' ')}]}`,
@@ -143,7 +162,7 @@ export class Membership {
         if (wiped) fatal(`this member has a wiped data directory: ${REPLACE_ADVICE}`);
         return;
       }
-      this.isPublished = true;
+      this.#hasCaughtUp = true;
       probe.log('info', 'published local member to cluster through raft', {
         ...local,
         'cluster-id': hexId(clusterId),
@@ -152,7 +171,7 @@ export class Membership {
         const advice = 'remove the flag, or this member rejoins as a learner if it is replaced';
         probe.log('warn', '--standby has no effect on a voting member', { advice });
       }
-      published();
+      this.#awaitFeature();
     });
   }
 }

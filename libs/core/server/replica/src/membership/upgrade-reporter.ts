@@ -1,4 +1,3 @@
-import { needsFinalization } from '@conclave/statemachine';
 import { FeatureSet, RequestField } from '@conclave/wire';
 import type { ReplicaContext } from '../context.js';
 import { proposal } from '../member-proposal.js';
@@ -28,7 +27,6 @@ export class UpgradeReporter {
     const { upgrade, featureSupported } = machine;
     const { memberId: memberID, autoFinalizeMs } = options;
     if (featureSupported <= machine.feature || !upgrade.isPending) return;
-    if (!needsFinalization(featureSupported)) return;
     if (machine.members.some(({ id, isStandby }) => id === memberID && isStandby)) return;
     const reportedMs = upgrade.reportOf(memberID)?.runMs ?? 0;
     this.#startMs ??= nowMs - reportedMs;

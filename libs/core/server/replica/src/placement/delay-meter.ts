@@ -52,7 +52,7 @@ class RecentMaxima {
 }
 
 class LinkTiming {
-  /** The peer's last stamp. Null for an earlier release, whose link counts as having no delay. */
+  /** The peer's last stamp. Until the first one, the link counts as having no delay. */
   stamp: TimingStamp | null = null;
   stampedMs = Number.NEGATIVE_INFINITY;
   /** `sentMs` minus the arrival time, for the most delayed stamp that has not been echoed. */

@@ -1,8 +1,7 @@
 /**
  * Leader placement (ADR 19). A follower reports its state in its heartbeat responses. The leader
  * collects the reports, determines which voters could lead, and performs the transfers that
- * `PlacementPolicy` decides on. A member of an older release sends no reports, so it receives
- * leadership only on request or at a shutdown.
+ * `PlacementPolicy` decides on.
  */
 import { type CommitDelay, DELAY_CAUSES, type Index, type Term, hexId } from '@conclave/base';
 import { type FollowerReport, MessageType, type RaftMessage } from '@conclave/wire';
@@ -220,7 +219,7 @@ export class LeaderPlacement {
       const { report } = received;
       // In a partial partition, a leader with fewer connections would cut off a member.
       if (!report.canLead || report.connectedVoters < connectedVoters) continue;
-      // A member of an earlier release can be better only by its disk.
+      // A member whose link has not been measured can be better only by its disk.
       const { delayMs, peakDelayMs, distanceMs } = this.meter.of(id) ?? this.meter.own;
       const { priority, hasYielded, diskLatencyMs } = report;
       candidates.push({

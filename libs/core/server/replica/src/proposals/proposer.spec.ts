@@ -1,6 +1,6 @@
 import { NO_PROBE, Random, type TraceSpan } from '@conclave/base';
 import type { ProposeResult, ProposedEntry } from '@conclave/raft';
-import { type Applied, Feature } from '@conclave/statemachine';
+import type { Applied } from '@conclave/statemachine';
 import { ConfChangeType, EntryType, RequestField } from '@conclave/wire';
 import { APPLY_BACKLOG_MAX, Proposer, REVOKE_BACKLOG_MAX, RequestIds } from './proposer.js';
 import type { ReplicaContext } from '../context.js';
@@ -46,7 +46,7 @@ function setUp(proposalBytesMax = 256 * 1024 * 1024) {
     probe: { ...NO_PROBE, count },
     clock: { wallMs: () => RUN.wallMs },
     machine: state,
-    replica: Object.assign(state, { wake, feature: Feature.FAILOVER }),
+    replica: Object.assign(state, { wake }),
     options: { ...RUN, requestBytesMax: 1_000, proposalBytesMax },
   } as unknown as ReplicaContext);
   const results: ProposalResult[] = [];

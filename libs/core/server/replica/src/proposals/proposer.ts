@@ -8,7 +8,7 @@ import {
   assert,
   assertLe,
 } from '@conclave/base';
-import { type Applied, Feature } from '@conclave/statemachine';
+import type { Applied } from '@conclave/statemachine';
 import {
   type ConfChange,
   decodeConfChange,
@@ -290,18 +290,16 @@ export class Proposer {
    * are uncommitted.
    */
   #submit(group: readonly PendingProposal[]): Index | null {
-    const { raft, slots, machine, replica } = this.#context;
+    const { raft, slots, replica } = this.#context;
     if (!replica.reachesLeader) return -1;
     const { type, data } = group[0] as PendingProposal;
-    // An older leader could append the entry in a later term, after this member has repeated it.
-    const isTermBound = machine.feature >= Feature.FAILOVER;
     const result =
       type === EntryType.CONF_CHANGE
-        ? raft.proposeConfChange(data, slots.toSlotChange(decodeConfChange(data)), isTermBound)
-        : raft.propose(group, isTermBound);
+        ? raft.proposeConfChange(data, slots.toSlotChange(decodeConfChange(data)), true)
+        : raft.propose(group, true);
     if (!result.ok) return result.code === 'uncommitted-limit' ? null : -1;
     // A copy of a repeatable proposal from an earlier term may still exist.
-    for (const one of group) one.isTermBound = isTermBound && !one.repeatable;
+    for (const one of group) one.isTermBound = !one.repeatable;
     return result.index;
   }
 }

@@ -19,7 +19,7 @@ export function voterIds(members: readonly MemberRecord[]): bigint[] {
 
 /**
  * Returns the data that the leader appends for a forwarded change. If the voters differ, that is the
- * removal of an ID that is not a member. Every release rejects it without an effect, which
+ * removal of an ID that is not a member. Every member rejects it without an effect, which
  * completes the proposal.
  */
 export function voidIfOutdated(

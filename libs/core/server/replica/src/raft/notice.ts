@@ -5,7 +5,7 @@
  */
 import { MessageType, type RaftMessage } from '@conclave/wire';
 
-/** To get the peer's stamps in return, it requests a watermark, to which every release responds. */
+/** To get the peer's stamps in return, it requests a watermark, which always gets a response. */
 export function notice(to: number, needsResponse: boolean): RaftMessage {
   return {
     type: needsResponse ? MessageType.WATERMARK_REQUEST : MessageType.NOTICE,

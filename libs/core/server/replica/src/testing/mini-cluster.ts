@@ -100,6 +100,7 @@ export class MiniMember {
 }
 
 type ReplicaSettings =
+  | 'approvedFeature'
   | 'autoFinalizeMs'
   | 'catchUpEntries'
   | 'catchUpBytes'

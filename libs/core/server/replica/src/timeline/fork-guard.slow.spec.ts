@@ -93,8 +93,8 @@ test('a fork is cleared when the member returns with data of the same timeline',
   expect(members.flatMap(forksOf)).toEqual([]);
 });
 
-test('no epoch starts before finalization', () => {
-  const cluster = new MiniCluster({ members: 3, seed: 1, features: [9, 10, 10] });
+test('no epoch starts below feature number 10', () => {
+  const cluster = new MiniCluster({ members: 3, seed: 1, features: [9, 9, 9] });
   write(cluster, 1);
   cluster.advance(3_000);
   expect(cluster.members.flatMap(({ running }) => running.timeline.epochs)).toEqual([]);

@@ -281,7 +281,6 @@ export class ForkGuard implements ReplicaTimeline {
   /**
    * A candidate that was added in another timeline gets no heartbeats, and a member with a leader ignores
    * its requests. If it is ahead, only it can compare the two logs, and it needs a position for that.
-   * Unlike this release, 0.2.0 does not request one with a notice.
    */
   #isUnverifiable(from: bigint, { type }: RaftMessage, { committed }: TimelineStamp): boolean {
     const { raft, machine } = this.#context;

@@ -19,7 +19,7 @@ export function adviceFor({ removal, hasOtherStart }: Fork): string {
   return hasOtherStart ? OTHER_START_ADVICE : FORK_ADVICE;
 }
 
-/** The text for `Status.errors`. `conclavectl` 0.2.0 and 0.3.0 match on its start, up to the ID. */
+/** The text for `Status.errors`. */
 export function describeFork({ peerId, removal, hasOtherStart }: Fork): string {
   const fork = `conclave: the history has forked from that of member ${hexId(peerId)}`;
   if (removal === 'superseded')

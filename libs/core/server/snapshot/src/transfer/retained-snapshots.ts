@@ -36,8 +36,6 @@ export interface CapturePorts {
   readonly directory: Pick<DataDirectory, 'checkpoint'>;
   /** The member's current engine. Installing a snapshot replaces it. */
   engine(): Engine;
-  /** Returns a view of the rows that every build can load. All rows are sent through it. */
-  portableRows(reader: EngineReader): EngineReader;
   readonly readHead: ReadSnapshotHeader;
   readonly probe: Probe;
 }
@@ -47,15 +45,13 @@ export type CaptureDone = (state: CapturedState | string) => void;
 
 const NO_METADATA = 'the state has no metadata';
 
-/** Captures files if the receiver supports them and a checkpoint can be created, or else rows. */
+/** Captures files if a checkpoint can be created, or else rows. */
 export function captureState(
-  acceptsFiles: boolean,
   options: CaptureOptions,
   ports: CapturePorts,
   done: CaptureDone,
 ): void {
   const engine = ports.engine();
-  if (!acceptsFiles) return captureRows(engine, options, ports, done);
   captureFiles(engine, options, ports, (state) => {
     if (typeof state !== 'string') return done(state);
     ports.probe.log('warn', 'cannot create a checkpoint; sending rows instead', { error: state });
@@ -75,9 +71,7 @@ function captureRows(
       snapshot.release();
       return done(failure ?? NO_METADATA);
     }
-    const view = ports.portableRows(snapshot);
-    const rows = { scan: view.scan.bind(view), release: () => snapshot.release() };
-    done({ format: SnapshotFormat.ROWS, head, rows, chunkBytes });
+    done({ format: SnapshotFormat.ROWS, head, rows: snapshot, chunkBytes });
   });
 }
 
@@ -168,11 +162,10 @@ export class RetainedSnapshots {
   }
 
   /** Acquires an idle snapshot for `target` that it can still use, and drops those that it cannot. */
-  reuse(target: bigint, acceptsFiles: boolean, indexMin: Index): RetainedSnapshot | null {
+  reuse(target: bigint, indexMin: Index): RetainedSnapshot | null {
     for (const retained of this.#retained) {
       if (retained.isInUse || retained.target !== target) continue;
-      const isSupported = acceptsFiles || retained.format === SnapshotFormat.ROWS;
-      if (isSupported && retained.head.index >= indexMin) {
+      if (retained.head.index >= indexMin) {
         retained.isInUse = true;
         return retained;
       }

@@ -25,8 +25,8 @@ export interface SendAttemptOptions {
   readonly clusterId: bigint;
   readonly silenceTicksMax: number;
   readonly throttle: Throttle;
-  /** Called once the receiver is known. It must lead to a call of `offer` or `close`. */
-  capture(acceptsFiles: boolean): void;
+  /** Called once the connection is open. It must lead to a call of `offer` or `close`. */
+  capture(): void;
 }
 
 type State = 'connecting' | 'capturing' | 'offered' | 'streaming' | 'ended' | 'over';
@@ -71,10 +71,10 @@ export class SendAttempt implements OutgoingEvents {
     this.#stream = open(this);
   }
 
-  opened(acceptsFiles: boolean): void {
+  opened(): void {
     if (this.#state !== 'connecting') return;
     this.#state = 'capturing';
-    this.#options.capture(acceptsFiles);
+    this.#options.capture();
   }
 
   /** Returns false if the attempt ended while the snapshot was being captured. */

@@ -1,4 +1,4 @@
-import { encodeUtf8, type EngineOp, type EngineReader, NO_PROBE, Random } from '@conclave/base';
+import { encodeUtf8, type EngineOp, NO_PROBE, Random } from '@conclave/base';
 import { MemoryDataDirectory, type MemoryEngine, TaskQueue } from '@conclave/testkit';
 import type { SnapshotMeta } from '@conclave/wire';
 import { meta, readHead } from '../testing/header.js';
@@ -25,13 +25,14 @@ class MemberPair {
   /** Breaks the last connection. */
   cut: () => void = () => {};
   throttle: Throttle = NO_THROTTLE;
-  portableRows = (reader: EngineReader): EngineReader => reader;
   /** The formats that were offered, and the numbers of the chunks that were sent. */
   readonly formats: number[] = [];
   readonly chunks: number[] = [];
   #sent = 0;
 
-  constructor(public acceptsFiles: boolean) {}
+  constructor(hasHardLinks: boolean) {
+    this.from.hasHardLinks = hasHardLinks;
+  }
 
   /** The sender's unreleased engine snapshots and checkpoints. */
   get held(): number {
@@ -74,7 +75,6 @@ class MemberPair {
         cutIndex: () => 0,
         open: (_to, events) => this.#connect(events),
         readHead,
-        portableRows: (reader) => this.portableRows(reader),
         throttle: (bytes, resume) => this.throttle(bytes, resume),
         random: this.random,
         probe: NO_PROBE,
@@ -98,7 +98,7 @@ class MemberPair {
       close: end,
     });
     this.cut = () => end('cut');
-    later(() => events.opened(this.acceptsFiles));
+    later(() => events.opened());
     return {
       send: (frame) => {
         if (frame.type === 'snapshot-begin') this.formats.push(frame.format);
@@ -172,9 +172,9 @@ function text(engine: MemoryEngine | null | undefined): string | undefined {
 describe.each([
   ['rows', false],
   ['files', true],
-])('an exchange of %s', (_format, acceptsFiles) => {
+])('an exchange of %s', (_format, hasHardLinks) => {
   test('numbers states consecutively, and removes those that are not taken', () => {
-    const pair = new MemberPair(acceptsFiles);
+    const pair = new MemberPair(hasHardLinks);
     for (const index of [10, 20, 30]) {
       pair.fill(index);
       expect(pair.send()).toEqual(meta(index));
@@ -186,7 +186,7 @@ describe.each([
   });
 
   test('resumes a partial state in the same directory after a restart', () => {
-    const pair = new MemberPair(acceptsFiles);
+    const pair = new MemberPair(hasHardLinks);
     pair.fill(10);
     pair.cutAt = 9;
     expect(pair.send()).toBeNull();
@@ -199,7 +199,7 @@ describe.each([
   });
 
   test('removes an obsolete partial state and does not reuse its number', () => {
-    const pair = new MemberPair(acceptsFiles);
+    const pair = new MemberPair(hasHardLinks);
     pair.fill(10);
     pair.cutAt = 9;
     pair.send();
@@ -216,7 +216,7 @@ describe.each([
   });
 
   test('removes a partial state that cannot be opened, and still starts', () => {
-    const pair = new MemberPair(acceptsFiles);
+    const pair = new MemberPair(hasHardLinks);
     pair.fill(10);
     pair.cutAt = 9;
     pair.send();
@@ -229,7 +229,7 @@ describe.each([
   });
 
   test('receives a different snapshot into a new state', () => {
-    const pair = new MemberPair(acceptsFiles);
+    const pair = new MemberPair(hasHardLinks);
     pair.fill(10);
     pair.cutAt = 9;
     pair.send();
@@ -243,7 +243,7 @@ describe.each([
   });
 
   test('closes and retains a partial state at shutdown, and waits for reads', () => {
-    const pair = new MemberPair(acceptsFiles);
+    const pair = new MemberPair(hasHardLinks);
     pair.fill(10);
     pair.sender.send(2n, () => {});
     for (let i = 0; i < 40; i++) pair.tasks.runOne();
@@ -261,7 +261,7 @@ describe.each([
   test('resumes after the receiver loses power at any step, and delivers the same rows', () => {
     let resumed = 0;
     for (let steps = 1; ; steps++) {
-      const pair = new MemberPair(acceptsFiles);
+      const pair = new MemberPair(hasHardLinks);
       pair.fill(10);
       let isDone = false;
       pair.sender.send(2n, () => (isDone = true));
@@ -280,7 +280,7 @@ describe.each([
 
   test('resumes after the connection breaks at any frame', () => {
     for (let cutAt = 1; cutAt <= 13; cutAt++) {
-      const pair = new MemberPair(acceptsFiles);
+      const pair = new MemberPair(hasHardLinks);
       pair.fill(10);
       pair.cutAt = cutAt;
       expect([pair.send(), pair.held]).toEqual([null, 1]);
@@ -293,7 +293,7 @@ describe.each([
   });
 
   test('an urgent transfer bypasses the throttle', () => {
-    const pair = new MemberPair(acceptsFiles);
+    const pair = new MemberPair(hasHardLinks);
     pair.fill(10);
     pair.throttle = () => {};
     pair.sender.setUrgent(true);
@@ -301,41 +301,17 @@ describe.each([
   });
 });
 
-describe('the format', () => {
-  test('is rows, read through the portable view, unless the receiver accepts files', () => {
-    const pair = new MemberPair(false);
-    pair.fill(10);
-    pair.portableRows = (reader) => ({
-      get: (keys, done) => reader.get(keys, done),
-      scan: (lo, _hi, limit, done) => reader.scan(lo, encodeUtf8('v'), limit, done),
-    });
-    pair.send();
-    pair.acceptsFiles = true;
-    expect(pair.to.engine(2)?.dump()).toHaveLength(1);
-    pair.fill(20);
-    pair.send();
-    pair.expectReceived(20);
-    expect(pair.formats).toEqual([SnapshotFormat.ROWS, SnapshotFormat.FILES]);
+test.each([
+  [true, SnapshotFormat.FILES],
+  [false, SnapshotFormat.ROWS],
+])('with hard links: %s, the format is %i', (hasHardLinks, format) => {
+  const pair = new MemberPair(hasHardLinks);
+  pair.fill(10);
+  expect({ sent: pair.send(), formats: pair.formats }).toEqual({
+    sent: meta(10),
+    formats: [format],
   });
-
-  test('changes to rows if the receiver is downgraded during the transfer', () => {
-    const pair = new MemberPair(true);
-    pair.fill(10);
-    pair.cutAt = 9;
-    pair.send();
-    pair.acceptsFiles = false;
-    expect(pair.send()).toEqual(meta(10));
-    expect(pair.formats).toEqual([SnapshotFormat.FILES, SnapshotFormat.ROWS]);
-    pair.expectReceived(10);
-  });
-
-  test('is rows if no checkpoint can be created', () => {
-    const pair = new MemberPair(true);
-    pair.fill(10);
-    pair.from.fail({ code: 'EPERM', message: 'hard links are not supported' });
-    expect([pair.send(), pair.formats]).toEqual([meta(10), [SnapshotFormat.ROWS]]);
-    pair.expectReceived(10);
-  });
+  pair.expectReceived(10);
 });
 
 describe('partially received files', () => {

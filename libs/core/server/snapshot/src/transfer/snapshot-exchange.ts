@@ -38,14 +38,7 @@ export interface SnapshotExchangeOptions {
 
 export interface SnapshotExchangePorts extends Pick<
   SnapshotSenderPorts & SnapshotReceiverPorts,
-  | 'engine'
-  | 'portableRows'
-  | 'readHead'
-  | 'open'
-  | 'throttle'
-  | 'damageReported'
-  | 'random'
-  | 'probe'
+  'engine' | 'readHead' | 'open' | 'throttle' | 'damageReported' | 'random' | 'probe'
 > {
   readonly directory: DataDirectory;
   appliedIndex(): Index;
@@ -72,7 +65,6 @@ export class SnapshotExchange {
     this.#sender = new SnapshotSender(options.sender, {
       directory,
       engine: () => ports.engine(),
-      portableRows: (reader) => ports.portableRows(reader),
       readHead,
       damageReported: () => ports.damageReported?.(),
       indexMin: () => ports.cutIndex(),

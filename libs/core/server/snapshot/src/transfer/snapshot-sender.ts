@@ -131,8 +131,8 @@ export class SnapshotSender {
       {
         ...this.#options,
         throttle: this.#ports.throttle ?? NO_THROTTLE,
-        capture: (acceptsFiles) =>
-          this.#acquire(delivery.to, acceptsFiles, (snapshot) => {
+        capture: () =>
+          this.#acquire(delivery.to, (snapshot) => {
             if (typeof snapshot === 'string') attempt.close(snapshot);
             else if (!attempt.offer(snapshot)) this.#retained.release(snapshot, true);
           }),
@@ -148,18 +148,10 @@ export class SnapshotSender {
     attempt.connect((events) => this.#ports.open(delivery.to, events));
   }
 
-  #acquire(
-    to: bigint,
-    acceptsFiles: boolean,
-    done: (snapshot: RetainedSnapshot | string) => void,
-  ): void {
-    const previous = this.#retained.reuse(to, acceptsFiles, this.#ports.indexMin());
+  #acquire(to: bigint, done: (snapshot: RetainedSnapshot | string) => void): void {
+    const previous = this.#retained.reuse(to, this.#ports.indexMin());
     if (previous !== null) return done(previous);
-    this.#retained.open(
-      to,
-      (captured) => captureState(acceptsFiles, this.#options, this.#ports, captured),
-      done,
-    );
+    this.#retained.open(to, (captured) => captureState(this.#options, this.#ports, captured), done);
   }
 
   #ended(delivery: Delivery, outcome: SendOutcome): void {

@@ -6,7 +6,7 @@ import {
   NO_PROBE,
   Random,
 } from '@conclave/base';
-import { MemoryDataDirectory, MemoryEngine, TaskQueue } from '@conclave/testkit';
+import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import {
   DecodeError,
   decodeLinkFrames,
@@ -83,9 +83,10 @@ class Loopback {
         ...senderOptions,
       },
       {
-        directory: new MemoryDataDirectory(this.tasks, { stateNumber: 1, firstSegment: 1 }),
+        directory: {
+          checkpoint: (_engine, _inspect, done) => done({ code: 'EPERM', message: '' }, null),
+        },
         engine: () => this.source,
-        portableRows: (reader) => reader,
         readHead,
         indexMin: () => this.indexMin,
         open: (_to, events) => this.connect(events),
@@ -152,7 +153,7 @@ class Loopback {
       });
     };
     this.cut = () => end('cut');
-    this.opened = () => events.opened(false);
+    this.opened = () => events.opened();
     const incoming = receiver.accept(1n, {
       ack: (frame) => {
         this.acks.push(frame);
@@ -177,7 +178,7 @@ class Loopback {
         end(error.message);
       }
     };
-    tasks.yieldTo(() => open && events.opened(false));
+    tasks.yieldTo(() => open && events.opened());
     return {
       send: (frame) => {
         if (!open) return true;

@@ -19,7 +19,7 @@ import {
 import { DecodeError, KeyValue } from '@conclave/wire';
 import type { StoredVersion, Version } from '../types.js';
 import { VarintReader, varintSize, writeVarint } from './record.js';
-import { FORMAT, LEGACY_FORMAT, rowIsTombstone, rowMain, rowSub } from './rows.js';
+import { FORMAT, rowIsTombstone, rowMain, rowSub } from './rows.js';
 
 const HAS_TOMBSTONE = 1;
 const HAS_LEASE = 2;
@@ -97,13 +97,6 @@ function packRecordFields(out: Uint8Array, at: number, { size, crc }: StoredVers
   at = writeVarint(out, at, size);
   for (let i = 0; i < CRC_BYTES; i++) out[at++] = crc >> (8 * i);
   return at;
-}
-
-/** Returns a format 1 index row with one version. */
-export function legacyIndexRow(key: ByteString, version: StoredVersion): Uint8Array {
-  const row = new Uint8Array(1 + PACKED_OVERHEAD_MAX + key.length);
-  row[0] = LEGACY_FORMAT;
-  return row.subarray(0, packVersion(row, 1, key, version) - varintSize(version.size) - CRC_BYTES);
 }
 
 /**

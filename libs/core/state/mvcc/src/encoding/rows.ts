@@ -27,7 +27,7 @@ import {
 import type { Slab } from './record.js';
 
 export const FORMAT = 2;
-/** The format of releases e6a71f5 and 8a0dfd4. */
+/** Read only. Its index rows lack the size and checksum of the record, and it has no checkpoints. */
 export const LEGACY_FORMAT = 1;
 
 export type EnginePut = Extract<EngineOp, { type: 'put' }>;

@@ -102,7 +102,7 @@ test('the legacy view has the rows that format 1 defines', () => {
   put(at, 'a');
   at.store.compact(2);
   at.compactFully();
-  at.downgrade(1);
+  at.downgrade();
   const rows = at.engine.dump().map(({ key, value }) => [toHex(key), toHex(value)]);
   expect(rows).toEqual([
     [toHex(encodeUtf8('cformat')), '0000000000000001'],

@@ -1,11 +1,5 @@
 /** Wraps a KvStore on an in-memory engine with synchronous methods for tests. */
-import {
-  type ByteString,
-  EMPTY_BYTES,
-  type EngineOp,
-  type EngineRow,
-  assert,
-} from '@conclave/base';
+import { type ByteString, type EngineOp, assert } from '@conclave/base';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import type { RangeRequest, TxnRequest } from '@conclave/wire';
 import {
@@ -18,9 +12,8 @@ import {
   type ResponseResult,
   type WriteRequest,
   type WriteResult,
-  legacyRows,
-  rowAfter,
 } from '../index.js';
+import { toFormat1 } from './format-1.js';
 
 /** A write's result, with its complete response. */
 export type WriteResponse = WriteResult & ({ ok: false } | { body: Uint8Array });
@@ -128,19 +121,9 @@ export class StoreHarness {
     this.flush();
   }
 
-  /** Replaces the engine with a durable copy in format 1, read in pages of `pageRows`. */
-  downgrade(pageRows = 7): void {
-    const view = legacyRows(this.engine);
-    const ops: EngineOp[] = [];
-    for (let from: Uint8Array | null = EMPTY_BYTES; from !== null;) {
-      const lo: Uint8Array = from;
-      const rows = this.#run<readonly EngineRow[]>((done) =>
-        view.scan(lo, null, pageRows, (_, found) => done(found)),
-      );
-      for (const row of rows) ops.push({ type: 'put', ...row });
-      const last = rows[pageRows - 1];
-      from = last === undefined ? null : rowAfter(last.key);
-    }
+  /** Replaces the engine with a durable copy in format 1. */
+  downgrade(): void {
+    const ops = toFormat1(this.engine.dump()).map((row): EngineOp => ({ type: 'put', ...row }));
     const engine = new MemoryEngine(this.tasks);
     this.#run((done) => engine.write(ops, () => engine.flush(done)));
     this.engine = engine;

@@ -43,8 +43,8 @@ import { AuthApplier } from './auth-applier.js';
 import type { AuthCommand, Command } from './command.js';
 import type { StateComponents } from '../components.js';
 import type { DecodedEntry } from './decoded-entry.js';
-import { Feature, needsFinalization } from '../features.js';
-import { REUSED_REVISIONS_WARNING, UNFINALIZED_ADVICE, timeOfBound } from '../recovery.js';
+import { Feature } from '../features.js';
+import { timeOfBound } from '../recovery.js';
 import type { Alarm, ApplyErrorCode, ApplyResult, ApplyEffects } from '../types.js';
 
 const VERSION = /^\d+\.\d+\.\d+$/;
@@ -102,7 +102,7 @@ export class Applier {
     nowMs: number,
     effects: ApplyEffects,
   ): ApplyResult {
-    // Older builds do not check permissions for an unknown entry, so this check comes first.
+    // An unknown entry gets no permission check, so this check comes first.
     if (this.#precedesFeature(command)) return this.#fail('unknown-request');
     // A staged write has passed these checks in `writeOf`.
     const rejection = this.#parts.store.isStaging ? null : this.#check(command, header);
@@ -276,7 +276,7 @@ export class Applier {
    * downgraded since the leader proposed the entry.
    */
   #setFeature({ feature, report }: FeatureSet, entry: Entry): ApplyResult {
-    if (report !== null) this.#upgrade()?.record(report);
+    if (report !== null) this.#parts.upgrade.record(report);
     if (!this.#mayRaise(feature)) return this.#fail('feature-not-supported');
     assert(feature <= this.#ports.featureSupported, 'the feature is supported here');
     const from = this.#ports.feature();
@@ -284,17 +284,12 @@ export class Applier {
       const text = 'updated cluster feature number';
       this.#ports.probe.log('info', text, { from, to: feature });
       this.#ports.raiseFeature(feature);
-      this.#upgrade()?.featureRaised();
+      this.#parts.upgrade.featureRaised();
       if (from < Feature.V2 && feature >= Feature.V2) this.#beginV2();
       // A recovery before the finalization could not do this.
       if (feature >= Feature.TERM_GAP) this.#parts.recovery.skipTerms(entry.term);
     }
     return this.#ok();
-  }
-
-  /** Null in a simulated older build, which must ignore the progress of an upgrade as that build does. */
-  #upgrade(): StateComponents['upgrade'] | null {
-    return needsFinalization(this.#ports.featureSupported) ? this.#parts.upgrade : null;
   }
 
   /** Starts at the index of a new etcd cluster: two changes per member, and one for the version. */
@@ -354,7 +349,7 @@ export class Applier {
     return this.#ok(AlarmResponse.encode(AlarmResponse.create({ alarms: listed })));
   }
 
-  /** Below the feature number, the entry is unknown, as it is to older builds. */
+  /** Below the feature number, the entry is unknown. */
   #changeAuth(command: AuthCommand): ApplyResult {
     if (this.#ports.feature() < Feature.AUTH) return this.#fail('unknown-request');
     return this.#from(this.#auth.change(command));
@@ -403,20 +398,15 @@ export class Applier {
 
   #startRecovery(request: RecoveryStart, entry: Entry): ApplyResult {
     const { recovery, clientSessions } = this.#parts;
+    if (this.#ports.feature() < Feature.REVISION_GAP) return this.#fail('unknown-request');
     const hasAllFields = this.#ports.feature() >= Feature.TERM_GAP;
-    if (this.#ports.feature() >= Feature.REVISION_GAP) {
-      recovery.start(request);
-      if (hasAllFields) recovery.addMissingStandbys(request.removedStandbys);
-      if (hasAllFields && request.revisionBound > 0) {
-        clientSessions.recoverAt(timeOfBound(request.revisionBound));
-        this.#completeRecovery(request.revisionBound, entry);
-      } else clientSessions.recover();
-      return this.#ok();
-    }
-    if (request.skipsRevisions) {
-      this.#ports.probe.log('warn', REUSED_REVISIONS_WARNING, { advice: UNFINALIZED_ADVICE });
-    }
-    return this.#fail('unknown-request');
+    recovery.start(request);
+    if (hasAllFields) recovery.addMissingStandbys(request.removedStandbys);
+    if (hasAllFields && request.revisionBound > 0) {
+      clientSessions.recoverAt(timeOfBound(request.revisionBound));
+      this.#completeRecovery(request.revisionBound, entry);
+    } else clientSessions.recover();
+    return this.#ok();
   }
 
   #completeRecovery(bound: Revision, { term }: Entry): void {
@@ -440,7 +430,7 @@ export class Applier {
     const before = membership.get(memberID);
     const isStandby = request.standby && this.#ports.feature() >= Feature.STANDBY;
     const code = membership.publish(memberID, name, urls, incarnation, feature, isStandby);
-    if (before !== null && code === null) this.#upgrade()?.memberStarted(before, feature);
+    if (before !== null && code === null) this.#parts.upgrade.memberStarted(before, feature);
     if (membership.get(memberID)?.isStandby && !before?.isStandby) recovery.addMissingStandbys(-1);
     return this.#from(code);
   }

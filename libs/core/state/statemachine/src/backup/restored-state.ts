@@ -9,7 +9,6 @@
  */
 import type { EngineOp, EngineRow, Index, Term } from '@conclave/base';
 import { type ConfState, encodeConfState } from '@conclave/wire';
-import { Feature } from '../features.js';
 import { encodeMember } from '../membership.js';
 import { MetaKey, RowKind, STATE_FORMAT, encodeNumbers, memberKey } from '../persistence/rows.js';
 import { type RecoveryRequest, recoveryRow } from '../recovery.js';
@@ -46,7 +45,6 @@ export interface RestoredCluster {
   readonly term: Term;
   readonly confState: ConfState;
   readonly feature: number;
-  /** Ignored if the feature number does not allow it. */
   readonly recovery?: RecoveryRequest;
   readonly members: readonly { readonly id: bigint; readonly peerURLs: readonly string[] }[];
 }
@@ -59,9 +57,7 @@ export function restoredRows(cluster: RestoredCluster): readonly EngineRow[] {
     { key: MetaKey.CONF_STATE, value: encodeConfState(cluster.confState) },
     { key: MetaKey.FEATURE, value: encodeNumbers(cluster.feature) },
   ];
-  if (cluster.recovery !== undefined && cluster.feature >= Feature.REVISION_GAP) {
-    meta.push(recoveryRow(0, cluster.recovery));
-  }
+  if (cluster.recovery !== undefined) meta.push(recoveryRow(0, cluster.recovery));
   const members = cluster.members.map(({ id, peerURLs }) => {
     const unpublished = { isLearner: false, name: '', clientURLs: [], incarnation: 0n, feature: 0 };
     const record = { id, peerURLs, ...unpublished };

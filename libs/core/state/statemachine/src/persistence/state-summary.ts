@@ -1,13 +1,15 @@
 /** Reads the position, members, epochs and backup ID of a state, without loading its key index. */
-import type { EngineReader, EngineRow } from '@conclave/base';
+import { type EngineReader, type EngineRow, equalBytes } from '@conclave/base';
 import {
   ClusterMemberAttrSetRequest,
   DecodeError,
   type Entry,
   EntryType,
+  FeatureSet,
   MemberChange,
   MemberUpdate,
   RequestField,
+  UpgradeRow,
   decodeConfChange,
   decodeInternalRaftRequest,
   requestFieldOf,
@@ -16,18 +18,27 @@ import { ArchiveTimeline } from '../archive-timeline.js';
 import { type Epoch, AppliedTimeline, epochOf } from '../timeline.js';
 import { Membership } from '../membership.js';
 import type { MemberRecord } from '../types.js';
-import { RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
+import { MetaKey, RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
+
+/** Includes entries that may not be committed. */
+export interface UpgradeSummary {
+  /** The highest feature number that the state has, or that the log proposes. */
+  feature: number;
+  /** The highest feature number that an operator has held, or 0. */
+  heldFeature: number;
+}
 
 export interface StateSummary extends StateMeta {
   readonly members: readonly MemberRecord[];
   readonly epochs: readonly Epoch[];
   readonly archiveId: bigint;
+  readonly upgrade: UpgradeSummary;
   isRemoved(id: bigint): boolean;
-  /** Updates `members` with the next log entry. */
+  /** Updates `members` and `upgrade` with the next log entry. */
   follow(entry: Entry): void;
 }
 
-/** Reports whether the entry can change the members or start an epoch. */
+/** Reports whether the entry can change the members or the upgrade, or start an epoch. */
 export function changesSummary(entry: Entry): boolean {
   return (
     entry.type === EntryType.CONF_CHANGE || epochOf(entry) !== null || updateOf(entry) !== null
@@ -35,17 +46,24 @@ export function changesSummary(entry: Entry): boolean {
 }
 
 /** An entry that cannot be decoded must not prevent the start that skips it. */
-function updateOf({ data }: Entry): MemberUpdate | ClusterMemberAttrSetRequest | null {
+function updateOf({ data }: Entry): MemberUpdate | ClusterMemberAttrSetRequest | FeatureSet | null {
   try {
     const field = requestFieldOf(data);
     if (field === RequestField.MEMBER_UPDATE)
       return MemberUpdate.decode(decodeInternalRaftRequest(data).body);
+    if (field === RequestField.FEATURE_SET)
+      return FeatureSet.decode(decodeInternalRaftRequest(data).body);
     if (field !== RequestField.CLUSTER_MEMBER_ATTR_SET) return null;
     return ClusterMemberAttrSetRequest.decode(decodeInternalRaftRequest(data).body);
   } catch (error) {
     if (error instanceof DecodeError) return null;
     throw error;
   }
+}
+
+function followUpgrade(upgrade: UpgradeSummary, { feature, report }: FeatureSet): void {
+  upgrade.feature = Math.max(upgrade.feature, feature);
+  if (report?.held) upgrade.heldFeature = Math.max(upgrade.heldFeature, report.feature);
 }
 
 export function readStateSummary(
@@ -55,8 +73,14 @@ export function readStateSummary(
   const membership = new Membership();
   const timeline = new AppliedTimeline();
   const archive = new ArchiveTimeline();
+  const upgrade = { feature: 0, heldFeature: 0 };
   const visit = (kind: number, row: EngineRow): string | null => {
     try {
+      if (kind === RowKind.META) {
+        if (equalBytes(row.key, MetaKey.UPGRADE))
+          upgrade.heldFeature = UpgradeRow.decode(row.value).heldFeature;
+        return null;
+      }
       if (kind === RowKind.REMOVED) return membership.restoreRemoved(row);
       if (kind === RowKind.TIMELINE) return archive.restore(row);
       return kind === RowKind.MEMBER ? membership.restoreMember(row) : timeline.restore(row);
@@ -72,7 +96,8 @@ export function readStateSummary(
     } else {
       const update = updateOf(entry);
       if (update === null) return;
-      if ('peerUrls' in update) membership.updatePeerUrls(update.memberID, update.peerUrls);
+      if ('report' in update) followUpgrade(upgrade, update);
+      else if ('peerUrls' in update) membership.updatePeerUrls(update.memberID, update.peerUrls);
       else if (update.memberAttributes !== null) {
         const { memberID, memberAttributes, incarnation, feature, standby } = update;
         const { name, clientUrls } = memberAttributes;
@@ -82,12 +107,14 @@ export function readStateSummary(
   };
   readStateMeta(reader, (failure, meta) => {
     if (meta === null) return done(failure, null);
-    const kinds = [RowKind.MEMBER, RowKind.REMOVED, RowKind.EPOCH, RowKind.TIMELINE];
+    upgrade.feature = meta.feature;
+    const kinds = [RowKind.META, RowKind.MEMBER, RowKind.REMOVED, RowKind.EPOCH, RowKind.TIMELINE];
     scanRows(reader, kinds, visit, (error) => {
       if (error !== null) return done(error, null);
       done(null, {
         ...meta,
         follow,
+        upgrade,
         isRemoved: (id) => membership.isRemoved(id),
         epochs: timeline.epochs,
         archiveId: archive.view.archiveId,

@@ -82,6 +82,7 @@ export async function startMember(id: bigint, placement: Placement = {}) {
   const peers = new PeerLinks(options, ports, {
     messages() {},
     receiving() {},
+    releaseSeen() {},
     unreachable() {},
     closed() {},
     connected() {},
@@ -140,7 +141,7 @@ export async function reaches(from: Member, to: Member): Promise<void> {
   await openSnapshot(from, to);
 }
 
-export function openSnapshot(from: Member, to: Member): Promise<unknown> {
+export function openSnapshot(from: Member, to: Member): Promise<void> {
   return new Promise((opened, closed) => {
     from.snapshots.open(to.id, [to.url], { opened, closed, ack() {}, drained() {} });
   });

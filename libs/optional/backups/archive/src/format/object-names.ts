@@ -122,7 +122,7 @@ export function overlapName(timeline: TimelineName, newerId: string): string {
   return timelinePrefix(timeline, 'overlaps') + newerId;
 }
 
-/** Outside the timeline's prefix, because earlier releases would leave it there when they delete the rest. */
+/** It is outside the timeline's prefix. */
 export function verificationsPrefix(timelineId: string): string {
   return `checks/verified-${timelineId}/`;
 }

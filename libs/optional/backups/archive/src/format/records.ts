@@ -34,7 +34,7 @@ export interface FullBackupManifest {
   readonly rows: number;
   /** The CRC-32C of the data of the entry at the header's index, or null if it is unknown. */
   readonly entryCrc: number | null;
-  /** The retention settings of the cluster. Earlier releases wrote neither these nor `entryCrc`. */
+  /** The retention settings of the cluster. A stored record may lack these and `entryCrc`. */
   readonly retention: RetentionPolicy | null;
 }
 
@@ -46,7 +46,7 @@ export interface Superseded {
   readonly byIds: readonly string[];
 }
 
-/** How a timeline started. Earlier releases wrote only `createdMs`, and ignore the other fields. */
+/** How a timeline started. A stored record may have only `createdMs`. */
 export interface TimelineRecord {
   /** Unix time. */
   readonly createdMs: number | null;

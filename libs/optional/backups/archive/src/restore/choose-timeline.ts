@@ -117,7 +117,7 @@ function sharedRevisionOf(timeline: Timeline): Revision {
   if (timeline.sharedRevision !== null || timeline.supersedes !== null) {
     return timeline.sharedRevision ?? 0;
   }
-  // Earlier releases did not record it.
+  // A stored record may lack it.
   const [first] = timeline.fullBackups;
   return first && first.timeMs - startMs(timeline) < FIRST_BACKUP_MS ? first.revision : 0;
 }

@@ -138,7 +138,8 @@ export class ArchiveUploader {
   }
 
   poll(nowMs: number): void {
-    if (this.#phase === 'closed') return;
+    const { machine } = this.#context;
+    if (this.#phase === 'closed' || machine.feature < machine.featureMin) return;
     const replica = this.#context.replica();
     // A member that hands over its leadership in order to stop still uploads what it has applied.
     const term = replica.isLeader ? replica.term : this.#phase === 'stopping' ? this.#term : 0;

@@ -1,5 +1,5 @@
 import { EMPTY_BYTES, NO_PROBE } from '@conclave/base';
-import { Feature, type GapMode } from '@conclave/statemachine';
+import type { GapMode } from '@conclave/statemachine';
 import { RecoveryStart } from '@conclave/wire';
 import { formatId, fullBackupName, overlapName, timelineName } from '../format/object-names.js';
 import { encodeRecord } from '../format/records.js';
@@ -23,13 +23,12 @@ const UNDONE_RESTORE = {
   /** When an earlier run started, which was shut down just before this one. */
   earlierStartMs: null as number | null,
   areAllConnected: false,
-  feature: Feature.TERM_GAP as number,
   revisionGap: 'on' as GapMode,
 };
 
 /** Returns `skipsRevisions` of each recovery that a leader proposes, a minute after its start. */
 function proposed(changes: Partial<typeof UNDONE_RESTORE>): boolean[] {
-  const { createdMs, origin, isSeen, areAllConnected, feature, revisionGap, ...own } = {
+  const { createdMs, origin, isSeen, areAllConnected, revisionGap, ...own } = {
     ...UNDONE_RESTORE,
     ...changes,
   };
@@ -54,7 +53,6 @@ function proposed(changes: Partial<typeof UNDONE_RESTORE>): boolean[] {
     clock: { wallMs: () => nowMs, monotonicMs: () => nowMs },
     probe: NO_PROBE,
     machine: {
-      feature,
       recoveryStamp: 0,
       timeline: { origin: ORIGIN },
       members: [{ id: 1n }],
@@ -103,7 +101,6 @@ test.each<[string, Partial<typeof UNDONE_RESTORE>, boolean[]]>([
   ['an undone restore starts one revision gap', {}, [true]],
   ['a reverted clock does not hide it', { createdMs: START_MS + 3_600_000 }, [true]],
   ['--revision-gap=off skips only terms', { revisionGap: 'off' }, [false]],
-  ['nothing is proposed before finalization', { feature: Feature.REVISION_GAP }, []],
   ['a drill beside the running cluster is ignored', { createdMs: START_MS + 1_000 }, []],
   ['a known drill is ignored after a restart', { isSeen: true }, []],
   ['a drill after which the cluster uploaded is ignored', { tailIndex: END_INDEX + 1 }, []],

@@ -8,7 +8,7 @@
  */
 import type { Index, Revision } from '@conclave/base';
 import { memberProposal } from '@conclave/replica';
-import { Feature, REUSED_REVISIONS_WARNING, revisionBound } from '@conclave/statemachine';
+import { REUSED_REVISIONS_WARNING, revisionBound } from '@conclave/statemachine';
 import { RecoveryStart, RequestField } from '@conclave/wire';
 import { type TimelineName, formatId, overlapName } from '../format/object-names.js';
 import { type Timeline, isNewer, lastPoint, readTimelines } from '../latest-timeline.js';
@@ -87,24 +87,21 @@ export class LateRecovery {
 
   *startIfDue(): Steps {
     if (this.#evidence === null || !this.isDue) return;
-    const { machine, options, clock, probe, replica } = this.#context;
+    const { options, clock, probe, replica } = this.#context;
     const { highestRevision } = this.#evidence;
-    const isSupported = machine.feature >= Feature.TERM_GAP;
-    const skipsRevisions = isSupported && options.revisionGap !== 'off';
-    if (isSupported) {
-      const bound = Math.max(1, revisionBound(clock.wallMs()));
-      const request = RecoveryStart.create({
-        skipsRevisions,
-        highestRevision,
-        revisionBound: bound,
-      });
-      const entry = memberProposal(RequestField.RECOVERY_START, RecoveryStart.encode(request));
-      yield* wait((done) =>
-        replica().propose(entry, TIMEOUT_MS, (result) =>
-          done(result.ok ? null : `cannot start a recovery: ${result.code}`),
-        ),
-      );
-    }
+    const skipsRevisions = options.revisionGap !== 'off';
+    const bound = Math.max(1, revisionBound(clock.wallMs()));
+    const request = RecoveryStart.create({
+      skipsRevisions,
+      highestRevision,
+      revisionBound: bound,
+    });
+    const entry = memberProposal(RequestField.RECOVERY_START, RecoveryStart.encode(request));
+    yield* wait((done) =>
+      replica().propose(entry, TIMEOUT_MS, (result) =>
+        done(result.ok ? null : `cannot start a recovery: ${result.code}`),
+      ),
+    );
     this.#evidence = null;
     probe.log('warn', 'the backup shows that this cluster has returned to older data', {
       'highest-revision': highestRevision,

@@ -1,7 +1,6 @@
 /** Finds the cluster's timeline in the archive, and on the leader creates it if necessary. */
 import { type Index, type Revision, type Term, assertDefined, crc32c } from '@conclave/base';
 import { memberProposal } from '@conclave/replica';
-import { Feature } from '@conclave/statemachine';
 import {
   ConfChangeTransition,
   type Entry,
@@ -134,8 +133,6 @@ export class TimelineCursor {
 }
 
 const RAFT_TIMEOUT_MS = 5_000;
-/** A new cluster raises its feature number within a second of its last member's start. */
-const FEATURE_WAIT_MS = 10_000;
 const POLL_MS = 50;
 
 /** The URL holds the archive of an unrelated cluster. */
@@ -155,7 +152,6 @@ export function* openTimeline(
   recovery: LateRecovery,
 ): Steps<TimelineCursor> {
   const { machine, probe } = context;
-  yield* awaitFeature(context);
   const archiveId = yield* readArchiveId(context);
   yield* catchUp(context);
   if (archiveId !== null) requireOwn(context, archiveId);
@@ -210,18 +206,6 @@ export function* followTimeline(
 
 export function* listTimelines(context: UploadContext): Steps<Named<TimelineName>[]> {
   return parseAll(yield* listAll(context, TIMELINES_PREFIX), parseTimeline);
-}
-
-function* awaitFeature(context: UploadContext): Steps {
-  for (let ms = 0; context.machine.feature < Feature.ARCHIVE; ms += POLL_MS) {
-    if (ms >= FEATURE_WAIT_MS) {
-      throw new TaskFailure(
-        `continuous backup requires every member to support feature number ${Feature.ARCHIVE}; ` +
-          'finish upgrading the cluster, and start or remove the members that are down',
-      );
-    }
-    yield* sleep(context, POLL_MS);
-  }
 }
 
 function* readArchiveId(context: UploadContext): Steps<string | null> {

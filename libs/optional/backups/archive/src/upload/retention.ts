@@ -39,7 +39,7 @@ import {
   wait,
 } from './task.js';
 
-/** Assumed for a timeline of an earlier release, which did not record its settings. */
+/** Assumed for a timeline whose records lack the settings. */
 const UNKNOWN_POLICY: RetentionPolicy = { maxAgeMs: 7 * 24 * 3_600_000 };
 /** The precision of S3's timestamps. */
 const STORE_CLOCK_MS = 1_000;

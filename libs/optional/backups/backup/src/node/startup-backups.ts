@@ -33,12 +33,7 @@ import {
 } from '../restore/plan-restore.js';
 import { highestRevision } from '../restore/highest-revision.js';
 import { readLatestPoints } from '../restore/latest-point.js';
-import {
-  type GapMode,
-  REUSED_REVISIONS_WARNING,
-  UNFINALIZED_ADVICE,
-  lostHoldWarning,
-} from '@conclave/statemachine';
+import type { GapMode } from '@conclave/statemachine';
 import type { MemberDirectory } from '@conclave/storage';
 
 const PROGRESS_INTERVAL_MS = 10_000;
@@ -48,7 +43,7 @@ const BACKUP_END_TIMEOUT_MS = 10_000;
 /** Includes the bump and the revision gap, because members with different flags would otherwise diverge. */
 interface RestorePoint extends PinnedPoint {
   readonly bumpRevision: number;
-  /** A member of an earlier release chooses a point without these two. */
+  /** A point in a stored join record may lack these two. */
   readonly revisionGap?: GapMode;
   readonly highestRevision?: number;
 }
@@ -181,7 +176,7 @@ async function restoreMember(
   const pinned = JSON.parse(encodedPoint) as RestorePoint | StagedPoint;
   if ('staged' in pinned) {
     const restored = await restoreStagedPoint(home, pinned, member, progressLog(probe));
-    return logRestored(probe, restored, pinned.revisionGap === 'on');
+    return logRestored(probe, restored);
   }
   const config = assertDefined(restore, 'a plan restores only with --restore-from');
   const { bumpRevision, revisionGap = 'on', highestRevision: highest = 0 } = pinned;
@@ -189,29 +184,16 @@ async function restoreMember(
   return withArchive(sourceOf(config, probe), async (archive) => {
     probe.log('info', 'restoring from a backup', { url: archive.url });
     const plan = await planPinnedRestore(archive, pinned);
-    const {
-      member: restored,
-      point,
-      feature,
-    } = await ArchiveState.restore(archive, plan, (state) =>
+    const { member: restored, point } = await ArchiveState.restore(archive, plan, (state) =>
       fillMember(home, state, cluster, progressLog(probe)),
     );
     const source = { timeline: point.timeline.number, time: new Date(point.timeMs).toISOString() };
-    logRestored(probe, restored, revisionGap === 'on' && bumpRevision === 0, source);
-    const lostHold = lostHoldWarning(feature);
-    if (lostHold !== null) probe.log('warn', lostHold);
+    logRestored(probe, restored, source);
   });
 }
 
-function logRestored(
-  probe: Probe,
-  { revision, keys, hash, hasRevisionGap }: NewMemberReport,
-  expectsGap: boolean,
-  source = {},
-): void {
+function logRestored(probe: Probe, { revision, keys, hash }: NewMemberReport, source = {}): void {
   probe.log('info', 'restored from a backup', { ...source, revision, keys, hash });
-  if (expectsGap && !hasRevisionGap)
-    probe.log('warn', REUSED_REVISIONS_WARNING, { advice: UNFINALIZED_ADVICE });
 }
 
 function sourceOf({ url, keyFile }: RestoreConfig, probe: Probe): ArchiveSource {

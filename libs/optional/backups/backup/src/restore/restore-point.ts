@@ -42,11 +42,11 @@ export class ArchiveState implements StateSource {
     archive: ArchiveReader,
     plan: ReplayPlan,
     create: (state: StateSource) => Promise<T>,
-  ): Promise<{ readonly member: T; readonly point: RestoredPoint; readonly feature: number }> {
+  ): Promise<{ readonly member: T; readonly point: RestoredPoint }> {
     return withFallback(archive, plan, async (next) => {
       const state = new ArchiveState(archive, next);
       const member = await create(state);
-      return { member, ...assertDefined(state.#filled, 'the state was filled') };
+      return { member, point: assertDefined(state.#filled, 'the state was filled').point };
     });
   }
 

@@ -1,9 +1,8 @@
 /**
  * Reads the file of `--backup-key-file`.
  *
- * Up to release e0f528a5, a file that was not plain ASCII was one secret, including its byte order mark
- * and line breaks. Each line therefore also decrypts in the forms in which editors save it. A file in such
- * a form still encrypts with it, so that members of those releases can read the objects.
+ * Stored objects may be encrypted with the undecoded bytes of a file that is not plain ASCII, including
+ * its byte order mark and line breaks. Each line therefore also decrypts in the forms that editors save.
  */
 import { hkdfSync } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -45,6 +44,7 @@ export function readBackupKey(file: string): BackupKey {
       `each key must have at least ${SECRET_BYTES_MIN} characters; generate one with: openssl rand -base64 32`,
     );
   }
+  // A binary key can also be valid text, so a file in one of these forms encrypts with its own bytes.
   const forms = savedForms(lines[0] as string);
   const first = forms.find((form) => undecoded[0]?.equals(form)) ?? (forms[0] as Buffer);
   return [toSecret(first), ...[...lines.flatMap(savedForms), ...undecoded].map(toSecret)];
@@ -57,7 +57,7 @@ function linesOf(content: Buffer): string[] {
   return lines.filter((line) => line !== '');
 }
 
-/** Reads the file without decoding it, as earlier releases did. */
+/** Reads the file without decoding it. */
 function undecodedSecrets(content: Buffer): Buffer[] {
   const text = content.toString('latin1');
   if (!/^[\s!-~]*$/.test(text)) return [content];

@@ -106,7 +106,7 @@ test('accepts a binary key file, and rejects a short or missing one', () => {
 describe('a key file as an editor saves it', () => {
   const [line, other] = ['k'.repeat(32), 'o'.repeat(32)];
   const data = Buffer.from('data');
-  /** Earlier releases used the whole content of a file that is not plain ASCII. */
+  /** Stored objects may use the whole content of a file that is not plain ASCII. */
   function undecodedKey(bytes: Buffer): BackupKey {
     return [{ id: Buffer.from(hkdfSync('sha256', bytes, '', 'conclave backup key id', 8)), bytes }];
   }
@@ -117,7 +117,7 @@ describe('a key file as an editor saves it', () => {
     ['big-endian UTF-16', line, Buffer.from(line, 'utf16le').swap16()],
     ['an umlaut and a blank line', `ü${line}`, Buffer.from(`ü${line}\n\n`)],
   ])(
-    'with %s is interchangeable with its text, also for earlier releases',
+    'with %s is interchangeable with its text, and opens objects that used its bytes',
     async (_, text, saved) => {
       const [plain, edited, earlier] = [keyOf(text), keyOf(saved), undecodedKey(saved)];
       for (const [sealing, opening] of [
@@ -139,7 +139,7 @@ describe('a key file as an editor saves it', () => {
     expect(await codeOf(await sealObject('x', data, keyOf(other)), keyOf(saved))).toBe('ok');
   });
 
-  test('with several keys encrypts with the first, and opens the objects of earlier releases', async () => {
+  test('with several keys encrypts with the first, and opens objects that used its bytes', async () => {
     const saved = Buffer.from(`\ufeff${line}\r\n${other}\r\n`);
     expect(await codeOf(await sealObject('x', data, keyOf(saved)), keyOf(line))).toBe('ok');
     for (const sealing of [keyOf(other), undecodedKey(saved)]) {

@@ -22,7 +22,7 @@ export interface S3Location {
   readonly region: string | null;
   readonly pathStyle: boolean | null;
   readonly kmsKey: string | null;
-  /** Whether to connect through `HTTPS_PROXY`. Earlier releases ignored the variable, so it is opt-in. */
+  /** Whether to connect through `HTTPS_PROXY`. */
   readonly usesProxy: boolean;
 }
 

@@ -32,9 +32,8 @@ const STEP_BYTES = 256 * 1024;
 /** A revision cannot be split across steps, and members accept 1.5 MiB per request by default. */
 const REVISION_BYTES_MAX = 1024 * 1024;
 const LEASES_PER_STEP = 10_000;
-/** Members of a new cluster need a few seconds to agree on their supported features. */
-const FEATURE_TRIES = 40;
-const FEATURE_RETRY_MS = 500;
+const BEGIN_TRIES = 40;
+const BEGIN_RETRY_MS = 500;
 
 export interface ConclaveTargetPorts {
   readonly source: RemoteCluster;
@@ -232,8 +231,8 @@ async function begin(target: RemoteCluster): Promise<ImportResponse> {
   const id = randomUUID();
   return retry(
     () => target.request(ImportService.step, { id, step: ImportStep.BEGIN }),
-    FEATURE_RETRY_MS,
-    (error, tries) => isTransient(error, ['unimplemented']) && tries <= FEATURE_TRIES,
+    BEGIN_RETRY_MS,
+    (error, tries) => isTransient(error) && tries <= BEGIN_TRIES,
   );
 }
 

@@ -3,7 +3,6 @@ import { createHash, randomBytes } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import { Status, encodeUtf8 } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
-import { Feature } from '@conclave/statemachine';
 import {
   CertificatesService,
   KvService,
@@ -25,13 +24,11 @@ const BACKUP_PORTS = {
 };
 
 class Side extends ApiCluster {
-  isBehindOldGateway = false;
   readonly #events = new EventEmitter();
 
-  constructor(features: number[] = []) {
+  constructor() {
     super({
       members: 1,
-      features,
       attach(member) {
         Object.assign(member.ports, BACKUP_PORTS);
         member.attach(IMPORT_SERVICE);
@@ -70,9 +67,6 @@ class Side extends ApiCluster {
   }
 
   #call<Q, R>(method: MethodDescriptor<Q, R>, request: Partial<Q>): R[] {
-    if (this.isBehindOldGateway && method.path === CertificatesService.revoke.path) {
-      throw new ClientError('unknown', 'unknown method', { status: Status.UNIMPLEMENTED });
-    }
     const call = startCall(this.clientPort(this.currentLeader), method, request);
     const message = this.outcome(call);
     if (call.ended?.code === Status.OK) return call.responses;
@@ -162,26 +156,6 @@ describe('revoked certificates', () => {
     await expect(run(source, target, { stopClients })).rejects.toThrow(
       /^--to accepts writes, .* for these users: "ann"/,
     );
-  });
-
-  test('only a source that supports them is checked', async () => {
-    const old = new Side([Feature.REVOCATIONS - 1]);
-    expect(await run(old, new Side())).not.toContain('revocations');
-    expect(await run(new Side(), new Side())).toContain('copying revocations');
-  });
-
-  test('they are copied through a gateway that lacks the RPC', async () => {
-    const [source, target] = [new Side(), new Side()];
-    source.revoke({ serials: ['a1'] });
-    source.isBehindOldGateway = true;
-    await run(source, target);
-    expect(target.revocations.serials).toEqual(['a1']);
-  });
-
-  test('they are listed, and do not prevent the switch, if the target does not support them', async () => {
-    const [source, target] = [new Side(), new Side([Feature.REVOCATIONS - 1])];
-    source.revoke({ serials: ['a1'], users: ['ann'] });
-    expect(await run(source, target)).toMatch(/- revoked certificates[^]*switched at revision/);
   });
 });
 

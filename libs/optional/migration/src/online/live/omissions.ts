@@ -4,7 +4,6 @@ import { AlarmAction, AlarmType, MaintenanceService } from '@conclave/wire';
 import type { RemoteCluster } from '../remote-cluster.js';
 import { ConclaveTarget } from './conclave-target.js';
 import { prefixesOf, quotasOn } from './quotas.js';
-import { revocationSupport } from './revocations.js';
 
 /** etcd 3.6 removed the v2 API. */
 const ETCD_WITH_V2 = /^3\.[0-5]\./;
@@ -37,7 +36,7 @@ export async function listOmissions(
       'gateway sessions: a write that is in flight cannot be retried on --to',
       'the timeline of a continuous backup: give --to its own --backup-url',
     );
-    if ((await revocationSupport(target)) !== 'supported') {
+    if ((await ConclaveTarget.stateOf(target)) === null) {
       items.push('revoked certificates, if there are any: give --to a revocation list with them');
     }
   } else if (ETCD_WITH_V2.test((await source.request(MaintenanceService.status, {})).version)) {

@@ -10,34 +10,18 @@ import {
   MaintenanceService,
   REVOCATIONS_FILE,
   type Revocations,
-  UPGRADE_NOT_FINALIZED,
 } from '@conclave/wire';
-import { type RemoteCluster, isUnimplemented } from '../remote-cluster.js';
+import type { RemoteCluster } from '../remote-cluster.js';
 import { ConclaveTarget } from './conclave-target.js';
 import { type SnapshotTaker, readCurrent } from './source-snapshot.js';
 
-/** No RPC returns the feature number, so this sends an empty revocation, which has no effect. */
-export async function revocationSupport(
-  cluster: RemoteCluster,
-): Promise<'supported' | 'not-finalized' | 'unimplemented'> {
-  let isNotFinalized = false;
-  const response = await cluster.requestOrNull(CertificatesService.revoke, {}, (error) => {
-    isNotFinalized = error.message.includes(UPGRADE_NOT_FINALIZED);
-    return isNotFinalized || isUnimplemented(error);
-  });
-  if (response !== null) return 'supported';
-  return isNotFinalized ? 'not-finalized' : 'unimplemented';
-}
-
-/** Returns whether the source can have revocations that the target can store. */
+/** etcd has no revocations. */
 export async function canCopyRevocations(
   source: RemoteCluster,
   target: RemoteCluster,
 ): Promise<boolean> {
-  const isConclave = (await ConclaveTarget.stateOf(source)) !== null;
-  if (!isConclave || (await revocationSupport(target)) !== 'supported') return false;
-  // An older gateway lacks the RPC even if its members have revocations.
-  return (await revocationSupport(source)) !== 'not-finalized';
+  const states = await Promise.all([source, target].map((one) => ConclaveTarget.stateOf(one)));
+  return !states.includes(null);
 }
 
 /**

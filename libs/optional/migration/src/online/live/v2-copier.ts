@@ -2,7 +2,7 @@
  * Copies the v2 keys of one Conclave cluster to another during the switch.
  *
  * Keys are read from a snapshot, because listings omit hidden keys, and are written through the v2
- * API, which every release with v2 keys serves. That API cannot set an index. So the target's index
+ * API. That API cannot set an index. So the target's index
  * is first raised to the source's, one write at a time. Otherwise new in-order keys would sort
  * before the copied ones, and an old `prevIndex` or `waitIndex` could refer to a different change.
  *

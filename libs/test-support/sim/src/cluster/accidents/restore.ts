@@ -21,7 +21,7 @@ import {
 import { type EngineRow, NO_PROBE, assert } from '@conclave/base';
 import { restoredLog } from '@conclave/member';
 import type { BackupFacts, KnownPeer, MemberIdentity } from '@conclave/recovery';
-import { Feature, restoredRows, survivesRestore } from '@conclave/statemachine';
+import { FEATURE_MIN, restoredRows, survivesRestore } from '@conclave/statemachine';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import { decoded, replaySegment } from '../archive/replay.js';
 import type { Host } from '../processes/host.js';
@@ -136,11 +136,11 @@ export function restoredState(
   scheduler.run();
   const { cut } = restoredLog(members.map((member) => member.id));
   const node = tree.restored(machine.node, identity.clusterId, cut.index);
-  node.isRecovery = machine.feature >= Feature.REVISION_GAP;
+  node.isRecovery = true;
   const recovery = { skipsRevisions: true, highestRevision: 0 };
   const rows = [
     ...engine.dump().filter(survivesRestore),
-    ...restoredRows({ ...cut, feature: machine.feature, members, recovery }),
+    ...restoredRows({ ...cut, feature: Math.max(machine.feature, FEATURE_MIN), members, recovery }),
     tagOf(node),
   ];
   return { node, rows };

@@ -86,7 +86,6 @@ export class World {
       trace,
       coverage,
       tree,
-      hasUnaryFrames: () => true,
       acknowledged() {},
       at: (url) => this.servers.find((s) => s.context === context && s.url === url && s.host.isUp),
     };

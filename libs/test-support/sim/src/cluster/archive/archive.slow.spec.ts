@@ -228,10 +228,12 @@ test('retention keeps every point of the retention period, and the last one inde
 });
 
 test('an archive that was emptied is started again', () => {
-  const { scripted, store, write, untilCurrent } = start(1, { fullBackupIntervalMs: 1_000 });
+  const { scripted, archive, store, write, untilCurrent } = start(1, {
+    fullBackupIntervalMs: 1_000,
+  });
   write(20);
   untilCurrent();
-  store.objects.clear();
+  archive.empty();
   write(1);
   untilCurrent();
   expect(store.objects.has(ARCHIVE_MARKER)).toBe(true);

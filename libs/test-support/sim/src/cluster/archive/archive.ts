@@ -45,6 +45,8 @@ export class SimArchive implements MemberArchive {
   /** Every object that was ever uploaded, including those that have expired. */
   readonly #uploaded = new Map<string, Uint8Array>();
   #lastIndex = 0;
+  /** The entries up to this one were uploaded, and then deleted by `empty`. */
+  #emptiedIndex = 0;
 
   constructor(settings: DrawnArchiveSettings, context: ArchiveContext, random: Random) {
     this.#context = context;
@@ -98,6 +100,12 @@ export class SimArchive implements MemberArchive {
     });
   }
 
+  /** Deletes all objects, as an operator might. */
+  empty(): void {
+    this.store.objects.clear();
+    this.#emptiedIndex = this.#lastIndex;
+  }
+
   #created(host: Host, name: string, bytes: Uint8Array): void {
     const { trace, coverage } = this.#context;
     this.#uploaded.set(name, bytes);
@@ -107,7 +115,8 @@ export class SimArchive implements MemberArchive {
     }
     const gap = parseGap(name);
     if (gap !== null) coverage.count('missing range recorded');
-    if (gap !== null && (this.#installed.get(host) ?? 0) <= gap.afterIndex) {
+    const lostIndex = Math.max(this.#installed.get(host) ?? 0, this.#emptiedIndex);
+    if (gap !== null && lostIndex <= gap.afterIndex) {
       failSafety('I41', `${host.name} cut the entries after ${gap.afterIndex} before their upload`);
     }
     const segment = parseSegment(name);

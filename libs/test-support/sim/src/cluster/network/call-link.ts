@@ -21,8 +21,6 @@ export interface LinkContext {
   readonly links: ConnectionPorts;
   readonly linkOptions: CallsOptions;
   readonly coverage: Coverage;
-  /** Whether the link protocol version of the process on this host includes unary frames. */
-  hasUnaryFrames(host: Host): boolean;
 }
 
 /**
@@ -71,14 +69,8 @@ export class CallLink {
     near.pair(far, this.opener);
     far.pair(near, this.answerer);
     this.#openerEnd = near;
-    const hasUnaryFrames = [opener, server]
-      .map((host) => context.hasUnaryFrames(host))
-      .every(Boolean);
-    context.coverage.count(`link with${hasUnaryFrames ? '' : 'out'} whole calls`);
-    if (!hasUnaryFrames) return;
-    this.opener.allowUnary();
-    this.answerer.allowUnary();
-    this.answerer.allowLengths();
+    this.opener.useLinkFrames();
+    this.answerer.useLinkFrames();
   }
 
   /** Closes the link from the opener's side. */

@@ -105,11 +105,6 @@ export class Network {
     return this.#random.chance(this.shape.reorderChance);
   }
 
-  /** Some snapshot connections behave as if the receiver ran a build that accepts only rows. */
-  acceptsFiles(): boolean {
-    return this.#random.chance(0.75);
-  }
-
   #changed(): void {
     for (const listener of [...this.#listeners]) listener();
   }

@@ -7,7 +7,7 @@ import type { CallHandler, Channel } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import type { MemberPorts, PeerNetwork, PeerNetworkEvents } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
-import { Feature, type StateMachine } from '@conclave/statemachine';
+import type { StateMachine } from '@conclave/statemachine';
 import {
   type HelloResponse,
   MessageType,
@@ -266,8 +266,7 @@ export class SimPeerNetwork implements PeerNetwork {
     const slot = this.#side.slotOf(from);
     if (slot === 0 || !this.acceptsFramesFrom(sender, generation)) return;
     const messages = decodeRaftFrame(frame, slot, this.#side.slotOf(this.#self.id));
-    const isEarlierRelease = this.#side.identity().feature < Feature.FAILOVER;
-    this.#side.messages(from, isEarlierRelease ? messages.map(withoutTermBinding) : messages);
+    this.#side.messages(from, messages);
   }
 
   channel(id: bigint): Channel | null {
@@ -306,10 +305,6 @@ export class SimPeerNetwork implements PeerNetwork {
     }
     return stream;
   }
-}
-
-function withoutTermBinding(m: RaftMessage): RaftMessage {
-  return m.type === MessageType.PROPOSE ? { ...m, context: 0 } : m;
 }
 
 /** Formats a Raft message for the transcript. */

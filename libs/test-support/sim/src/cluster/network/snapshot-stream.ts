@@ -50,7 +50,7 @@ export class SnapshotStream implements OutgoingStream {
         target.network?.side.acceptSnapshot(from, this.#incoming(connection)) ?? null;
       if (this.#receiver === null) connection.break();
     });
-    this.#events.opened(this.#links.network.acceptsFiles());
+    this.#events.opened();
   }
 
   giveUpUnlessConnected(): void {

@@ -50,6 +50,8 @@ export interface MemberContext extends PeerContext {
   readonly shape: DrawnMemberSettings;
   /** Whether the workload includes large values. */
   readonly isBulky: boolean;
+  /** See `Scenario.sendsRows`. */
+  readonly sendsRows?: boolean;
   readonly observer: ApplyObserver;
   readonly archive: MemberArchive | null;
   /** Null unless members have `--auto-join`. */
@@ -129,6 +131,7 @@ export class SimMember {
     this.flags = { name: this.host.name, advertisePeerURLs: [peerURL(id)], initialCluster: [] };
     const { time } = context.links;
     this.disk = new MemberDisk(this.host, () => time.nowMs, context.shape.disk, random.fork());
+    this.disk.home.hasHardLinks = context.sendsRows !== true || id % 2n === 0n;
     this.disk.slowLogMs = placementOf(context.shape, id).slowDiskMs;
     this.handler = {
       open: (call) => (this.#running?.api ?? NOT_READY).open(call),
