@@ -114,13 +114,11 @@ function runSavedSeeds(pipeline: Pipeline): void {
 /** Longest first. Two commands with one worker each warm up the JIT compiler half as often. */
 function simulations(): string[] {
   // The unit tests run the first seeds.
-  const simulate = (flags: string, from = 1001): string =>
-    `npm run -s sim -- --from ${from} --workers 1 ${flags}`;
+  const simulate = (flags: string): string => `npm run -s sim -- --from 1001 --workers 1 ${flags}`;
   return [
     `npm run -s sim:mutants -- --workers 1 --only ${MUTANT_SAMPLE.join(',')}`,
     simulate('--seeds 500'),
-    // Seed 1001 is a known failure, which `regressions.spec.ts` runs.
-    simulate('--seeds 12 --level 2', 1002),
+    simulate('--seeds 12 --level 2'),
     `npm run -s sim:determinism -- --quick --other-node ${nodePath(OLDEST_NODE)}`,
     simulate('--seeds 4 --failovers'),
     simulate('--seeds 6 --auto-join'),

@@ -36,16 +36,3 @@ slowTest(
   },
   180_000,
 );
-
-// A change takes effect when it is applied, and a commit index alone is not written. One of two voters is
-// destroyed just after a third is added. The other restarts with the old configuration, which needs both.
-slowTest(
-  'expected failure: two voters cannot lose one until the addition of a third is durably committed',
-  () => {
-    const name = '../known-failures/l2-voter-lost-while-a-third-is-added.json';
-    const scenario = JSON.parse(fs.readFileSync(path.join(DIRECTORY, name), 'utf8'));
-    const { message } = cluster.runScenario(scenario);
-    expect(message).toMatch(/until all members follow one leader; .*m3 down, .*m4 starting/);
-  },
-  180_000,
-);

@@ -153,3 +153,18 @@ test('a learner that is down is not promoted if the quorum would need it', () =>
   expect(cluster.outcome(call)).toBe(UNHEALTHY);
   expectServing();
 });
+
+// A change takes effect when it is applied, and a commit index alone is not written. One of two voters is
+// destroyed just after a third is added. The other restarts with the old configuration, which needs both.
+test('expected failure: two voters cannot lose one until the addition of a third is durably committed', () => {
+  start(2);
+  const third = cluster.newMember();
+  expect(cluster.outcome(add(leader, 2_003))).toBe('ok');
+  for (const member of [leader, origin]) cluster.crash(member);
+  for (const member of [origin, third]) cluster.start(member);
+  cluster.advance(30_000);
+  expect({ voters: voters(), leader: cluster.leader?.id }).toEqual({
+    voters: 2,
+    leader: undefined,
+  });
+});
