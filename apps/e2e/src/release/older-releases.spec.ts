@@ -1,4 +1,5 @@
 /** Upgrades from the releases that cannot run beside this one, by the manual's steps and by mistake. */
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { RawClient } from '../testing/clients/raw-client.js';
@@ -30,10 +31,10 @@ let [m1, m2, m3] = [] as unknown as [MemberSlot, MemberSlot, MemberSlot];
 
 afterEach(() => cluster?.stop());
 
-async function startRelease(release: Release, gateways = 0): Promise<void> {
+async function startRelease(release: Release, gateways = 0, flags: string[] = []): Promise<void> {
   await bundleRelease(release);
   const builds = { build: `node-${release}`, gatewayBuild: `gateway-${release}` } as const;
-  cluster = await TestCluster.start({ members: 3, gateways, failover: true, ...builds });
+  cluster = await TestCluster.start({ members: 3, gateways, flags, failover: true, ...builds });
   [m1, m2, m3] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   await until('the release has set its feature number', async () => (await featuresOf(m1))[0] > 0);
 }
@@ -145,6 +146,17 @@ testWithCommits(RELEASE_0_5)('a rolling upgrade from 0.5.0 stops at the first me
     const preview = await runApp('node', [...cluster.memberArguments(m1), '--dry-run']);
     expect(preview).toMatchObject({ code: 1, stdout: expect.stringContaining(STEPS) });
   });
+});
+
+testWithCommits(RELEASE_0_5)('a member without data does not replace one of 0.5.0', async () => {
+  await startRelease(RELEASE_0_5, 0, ['--auto-join']);
+  const list = () => runApp('cli', ['member', 'list', `--endpoints=${m2.clientUrl}`]);
+  const before = await list();
+  await m1.process.stop('SIGTERM');
+  rmSync(m1.dataDir, { recursive: true });
+  await restart(m1, 'node');
+  await expectExit(m1, 'an older release is running', STEPS);
+  expect(await list()).toEqual({ ...before, code: 0 });
 });
 
 testWithCommits(RELEASE_0_5, PREVIOUS_RELEASE)(

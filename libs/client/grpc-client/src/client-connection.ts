@@ -65,7 +65,7 @@ const REJECTED = 'rejected the connection';
 
 /**
  * Whether a call has ended with this message because the server rejected a revoked certificate. Its status is
- * UNAVAILABLE, as for any failure to connect, and released servers give the reason only as text.
+ * UNAVAILABLE, as for any failure to connect, and servers give the reason only as text.
  */
 export function isRevokedRejection(message: string): boolean {
   return /^certificate serial \w+ revoked/.test(message.split(`${REJECTED}: `)[1] ?? '');

@@ -69,7 +69,7 @@ export async function mergeRevocationLists(files: readonly string[]): Promise<st
 }
 
 /** Returns the PEM lists in `text` that one of `cas` has signed, and ignores everything else. */
-export async function signedRevocationLists(text: string, cas: readonly string[]): Promise<string> {
+async function signedRevocationLists(text: string, cas: readonly string[]): Promise<string> {
   const { X509Certificate, X509Crl } = await loadX509();
   let signed = '';
   for (const pem of text.match(LISTS) ?? []) {

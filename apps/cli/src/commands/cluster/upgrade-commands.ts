@@ -164,5 +164,6 @@ function stateText(
     return isMixed ? 'in progress, with nothing to finalize' : 'none in progress';
   if (state === 'pending') return 'not finalized';
   if (state === 'in-progress') return 'in progress, not finalized';
+  if (silentMembers.length === 0) return 'unknown';
   return `unknown, because there is no response from ${silentMembers.join(', ')}`;
 }

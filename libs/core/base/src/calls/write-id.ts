@@ -93,7 +93,8 @@ export type TrailerHead = (typeof TrailerHead)[keyof typeof TrailerHead];
 
 /**
  * Returns the trailer of a guarded write. `LeaseRevoke` and `Alarm` stay valid protobuf, because a server
- * may commit them without decoding them. No lease has the ID 0, and an alarm request is idempotent.
+ * up to 0.3.0 would commit an invalid one and then stop for good. No lease has the ID 0, and an alarm
+ * request is idempotent.
  */
 export function guardOf(method: string): TrailerHead {
   if (method === '/etcdserverpb.Lease/LeaseRevoke') return TrailerHead.ZERO_ID;

@@ -132,9 +132,16 @@ export async function queryPeer(
     if (cluster instanceof Error) throw cluster;
     return cluster;
   }
-  const { clusterId, memberId, commitIndex, isOlderRelease, isForcing = false } = status;
+  const {
+    clusterId,
+    memberId,
+    commitIndex,
+    clusterFeature,
+    isOlderRelease,
+    isForcing = false,
+  } = status;
   const members = status.members.map((one) => ({ ...one, hasStarted: one.clientURLs.length > 0 }));
-  const own = { memberId, commitIndex, isForcing, isOlderRelease };
+  const own = { memberId, commitIndex, clusterFeature, isForcing, isOlderRelease };
   return cluster instanceof Error ? { clusterId, members, ...own } : { ...cluster, ...own };
 }
 

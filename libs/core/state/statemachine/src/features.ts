@@ -67,7 +67,7 @@ export interface RaiseObstacles {
   /** The names or URLs of the members that run an older release. */
   readonly olderMembers: readonly string[];
   readonly isHeld: boolean;
-  /** Whether `--auto-finalize-after` is `never`. */
+  /** Whether `--auto-finalize-after` is `never`, here or in a member's stored report. */
   readonly isManual: boolean;
   /** The value of `--finalize-upgrade`, or 0. */
   readonly approvedFeature: number;
@@ -81,7 +81,8 @@ export function refusalToRaise(feature: number, obstacles: RaiseObstacles): stri
   const remedy =
     'To upgrade, save a backup, stop all servers, and start this release on all of them' +
     (needsApproval ? `, with --finalize-upgrade=${FEATURE_MIN} on each member` : '') +
-    '. The number is unchanged, so the release that ran before can also start again; see docs/guides/operators/upgrade.md';
+    '. This member has not raised the number, and until other members do, the release that ran before can start ' +
+    'again; see docs/guides/operators/upgrade.md';
   if (olderMembers.length > 0)
     return `${problem} an older release is running (${olderMembers.join(', ')}). ${remedy}`;
   if (!needsApproval) return null;

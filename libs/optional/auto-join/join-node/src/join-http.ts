@@ -1,7 +1,7 @@
 /** Carries the messages of automatic joining as JSON in `POST /join` on the peer port. */
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
-import type { PeerAddresses } from '@conclave/peer-links';
+import { type PeerAddresses, isOlderVersion, negotiatedVersion } from '@conclave/peer-links';
 import {
   type JoinHandler,
   type JoinReply,
@@ -111,6 +111,8 @@ async function sendToAny(
       );
       if (status === 404) return { type: 'unsupported' };
       const response = decodeJoinResponse(body);
+      if (response?.type === 'member')
+        return { ...response, isOlderRelease: isOlderVersion(negotiatedVersion(headers)) };
       if (response !== null) return response;
       errors.push(unexpectedResponseText({ status, headers, body }));
     } catch (error) {

@@ -139,7 +139,6 @@ export function moveLeader(api: ApiContext, call: UnaryCall, body: Uint8Array): 
 export function moveLeaderFromAnywhere(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { leaderId } = api.replica;
   if (leaderId === 0n) return call.fail('no-leader');
-  // The leader serves this as etcd's method.
   const { path: method } = MaintenanceService.moveLeader;
   serveAtMember(api, call, leaderId, body, () => moveLeader(api, call, body), { method });
 }

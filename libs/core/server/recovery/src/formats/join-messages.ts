@@ -104,6 +104,8 @@ export interface MemberStatus {
   readonly createdWith?: string | undefined;
   /** A forced start has removed a standby, which may rejoin. */
   readonly awaitsStandby?: boolean | undefined;
+  /** Not sent. The transport sets it from the headers of the response. */
+  readonly isOlderRelease?: boolean;
 }
 
 export type JoinResponse =

@@ -160,10 +160,8 @@ export function newCluster(
 }
 
 /** MemberAdd has already created this member's entry. The messages begin as etcd's do. */
-function decideJoin(
-  { flags, peers, listedId }: StartFacts,
-  listed: readonly KnownPeer[],
-): Decision {
+function decideJoin(facts: StartFacts, listed: readonly KnownPeer[]): Decision {
+  const { flags, peers, listedId } = facts;
   const cannotFetch = 'cannot fetch cluster info from peer urls';
   if (listed.every(({ name }) => name === flags.name)) {
     return refuse(
@@ -180,7 +178,7 @@ function decideJoin(
     return refuse(`${cannotFetch}: ${errors.join('; ')}`);
   }
   const { clusterId, members } = cluster;
-  const mismatch = checkJoinedFeature(flags, cluster);
+  const mismatch = checkJoinedFeature(facts, clusterId);
   if (mismatch !== null) return mismatch;
   if (members.length !== listed.length) {
     return refuse(
@@ -203,12 +201,13 @@ function decideJoin(
 }
 
 /** After `conclavectl recover rejoin`, the member waits until an operator has added it. */
-function decideRejoin({ flags, peers, listedId }: StartFacts): Decision {
+function decideRejoin(facts: StartFacts): Decision {
+  const { flags, peers, listedId } = facts;
   if (peers === undefined) return observe('peers');
   const cluster = runningCluster(peers);
   if (cluster === undefined) return waitToJoin('no running member was found');
   const { clusterId, members } = cluster;
-  const mismatch = checkJoinedFeature(flags, cluster);
+  const mismatch = checkJoinedFeature(facts, clusterId);
   if (mismatch !== null) return mismatch;
   if (listedId === undefined) return observe('listedId');
   const listed = members.find(({ id }) => id === listedId);

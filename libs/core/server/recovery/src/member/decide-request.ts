@@ -104,7 +104,8 @@ function decideContinue(facts: StartFacts, request: RecoveryRequest): Decision {
   const obstacle = checkForce(facts, data.identity, remains, request.accepted);
   if (obstacle === null) {
     return (
-      checkUpgrade(facts, data.identity, remains) ?? prepare(request, 'copy', 'copying the data')
+      checkUpgrade(facts, data.identity, remains, 'force') ??
+      prepare(request, 'copy', 'copying the data')
     );
   }
   return typeof obstacle === 'string' ? ignore(request, obstacle) : obstacle;

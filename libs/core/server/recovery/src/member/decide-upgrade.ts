@@ -14,23 +14,36 @@ import { type Decision, observe, refuse } from './plan.js';
 export function checkUpgrade(
   { flags, peers }: StartFacts,
   { clusterId }: MemberIdentity,
-  { upgrade }: Contents,
-  isCopy = false,
+  { upgrade, clusterFeature }: Contents,
+  start: 'continue' | 'force' | 'copy',
 ): Decision | null {
-  if (upgrade === undefined || !needsRaise(flags, upgrade.feature)) return null;
-  if (peers === undefined && !isCopy) return observe('peers');
-  const running = reportsOf(isCopy ? [] : (peers ?? [])).filter((p) => p.clusterId === clusterId);
+  if (upgrade === undefined) return null;
+  // A raise in the log may have failed, and a forced start makes no later check.
+  const feature = (start !== 'continue' && clusterFeature) || upgrade.feature;
+  if (!needsRaise(flags, feature)) return null;
+  const replies = start === 'copy' ? [] : peers;
+  if (replies === undefined) return observe('peers');
+  const running = reportsOf(replies).filter((peer) => peer.clusterId === clusterId);
   // The cluster was raised while this member was away.
-  if (running.some(({ feature = 0 }) => feature >= FEATURE_MIN)) return null;
-  return refusal(flags, upgrade.feature, running, upgrade.heldFeature > upgrade.feature);
+  if (highestFeature(running) >= FEATURE_MIN) return null;
+  return refusal(flags, feature, running, upgrade.heldFeature > feature);
 }
 
-/** Returns null if a member without data may join the cluster of `peer`. */
-export function checkJoinedFeature(flags: StartFlags, peer: PeerCopy): Decision | null {
-  const { feature = 0, isOlderRelease, hasLeader } = peer;
+/** Returns null if a member without usable data may join this cluster. */
+export function checkJoinedFeature(
+  { flags, peers }: StartFacts,
+  clusterId: bigint,
+): Decision | null {
+  if (peers === undefined) return observe('peers');
+  const running = reportsOf(peers).filter((peer) => peer.clusterId === clusterId);
+  const feature = highestFeature(running);
   if (feature > flags.feature) return refuse(featureTooLow(feature, flags.feature));
-  const isOlder = isOlderRelease && hasLeader && needsRaise(flags, feature);
-  return isOlder ? refusal(flags, feature, [peer], false) : null;
+  const isOlder = running.some((peer) => peer.isOlderRelease) && needsRaise(flags, feature);
+  return isOlder ? refusal(flags, feature, running, false) : null;
+}
+
+function highestFeature(running: readonly PeerCopy[]): number {
+  return Math.max(0, ...running.flatMap((peer) => [peer.feature ?? 0, peer.clusterFeature ?? 0]));
 }
 
 /** The number 0 is that of a new cluster, or of a member that has yet to receive the log. */

@@ -499,6 +499,19 @@ describe('data below the required feature number', () => {
     ],
     ['is forced', { flags: { force: true } }, /^force/],
     ['is not forced if it is held', { ...held, flags: { force: true } }, HELD],
+    [
+      'is not forced against a hold that a raise in the log may not have ended',
+      {
+        contents: { ...stored(FEATURE_MIN, FEATURE_MIN), clusterFeature: OLD },
+        flags: { force: true },
+      },
+      HELD,
+    ],
+    [
+      'finds the raise of a cluster that has a member which never started',
+      { ...held, ...peer({ feature: 0, clusterFeature: FEATURE_MIN }) },
+      /^continue/,
+    ],
     ['does not continue alone if it is held', { request, remains: held.contents }, HELD],
   ]);
 

@@ -116,7 +116,8 @@ export interface PeerReport extends RemoteCluster {
   /** Absent while the process waits to start. */
   readonly feature?: number;
   readonly isOlderRelease?: boolean;
-  /** This and the next two are absent if the process did not serve its recovery status. */
+  /** This and the next three are absent if the process did not serve its recovery status. */
+  readonly clusterFeature?: number | undefined;
   readonly memberId?: bigint;
   readonly commitIndex?: Index;
   /** It is about to apply `--force-new-cluster`. */

@@ -211,6 +211,16 @@ describe(`older data (SEED=${seed})`, () => {
     cluster.expectRaised();
   });
 
+  test('is not raised if an absent member has reported that it never finalizes by itself', () => {
+    const cluster = new OldCluster();
+    const report = UpgradeReport.create({ memberID: 3n, feature: FEATURE_MIN, delayMs: 0 });
+    cluster.commit(RequestField.FEATURE_SET, FeatureSet.encode({ feature: 0, report }));
+    cluster.stopAll();
+    cluster.startWith(FEATURE_SUPPORTED, 0, 1);
+    expect(() => cluster.advance(10_000)).toThrow('--auto-finalize-after is never');
+    cluster.expectOldReleaseToRun();
+  });
+
   test('is not raised beside an older member even with --finalize-upgrade', () => {
     const cluster = new OldCluster();
     cluster.crash(cluster.at(0));

@@ -52,7 +52,9 @@ export class FeatureRaise {
         .filter(({ id }) => transport.runsOlderRelease(id))
         .map(({ id, name }) => `member ${escapeText(name) || hexId(id)}`),
       isHeld: machine.upgrade.isHeld,
-      isManual: options.autoFinalizeMs === Number.POSITIVE_INFINITY,
+      isManual:
+        options.autoFinalizeMs === Number.POSITIVE_INFINITY ||
+        machine.members.some(({ id }) => machine.upgrade.reportOf(id)?.delayMs === 0),
       approvedFeature: options.approvedFeature,
     });
   }

@@ -122,7 +122,6 @@ export function overlapName(timeline: TimelineName, newerId: string): string {
   return timelinePrefix(timeline, 'overlaps') + newerId;
 }
 
-/** It is outside the timeline's prefix. */
 export function verificationsPrefix(timelineId: string): string {
   return `checks/verified-${timelineId}/`;
 }
