@@ -62,6 +62,14 @@ export const RECOVERY: Mutant[] = [
 
 export const RECOVERY_UNIT: Mutant[] = [
   {
+    id: '410',
+    what: 'doctor misses a fork between short timelines without epochs',
+    tests: 'recovery/src/model/timelines',
+    file: 'libs/core/server/recovery/src/model/timelines.ts',
+    find: 'if (copy.forkedPeers?.some((id) => id === other.memberId)) return true;',
+    replace: '',
+  },
+  {
     id: '1106',
     what: 'the old site serves after a promotion',
     tests: 'promoted-standby',

@@ -84,14 +84,6 @@ export const REGRESSIONS: Mutant[] = [
     replace: 'this.#replacementId',
   },
   {
-    id: '410',
-    what: 'doctor misses a fork between short timelines without epochs',
-    scripts: ['accidents-advice-short-timeline-without-epochs'],
-    file: `${RECOVERY}/model/timelines.ts`,
-    find: 'if (copy.forkedPeers?.some((id) => id === other.memberId)) return true;',
-    replace: '',
-  },
-  {
     id: '411',
     what: 'doctor does not mention entries that the cluster will overwrite',
     scripts: ['accidents-advice-write-looks-uncommitted'],

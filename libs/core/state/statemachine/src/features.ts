@@ -81,8 +81,7 @@ export function refusalToRaise(feature: number, obstacles: RaiseObstacles): stri
   const remedy =
     'To upgrade, save a backup, stop all servers, and start this release on all of them' +
     (needsApproval ? `, with --finalize-upgrade=${FEATURE_MIN} on each member` : '') +
-    '. This member has not raised the number, and until other members do, the release that ran before can start ' +
-    'again; see docs/guides/operators/upgrade.md';
+    '. This member has not raised the number; see docs/guides/operators/upgrade.md';
   if (olderMembers.length > 0)
     return `${problem} an older release is running (${olderMembers.join(', ')}). ${remedy}`;
   if (!needsApproval) return null;

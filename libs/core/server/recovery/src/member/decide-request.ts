@@ -102,12 +102,13 @@ function decideContinue(facts: StartFacts, request: RecoveryRequest): Decision {
   // Once this process listens, it would find itself.
   if (facts.twins === undefined) return observe('twins');
   const obstacle = checkForce(facts, data.identity, remains, request.accepted);
-  if (obstacle === null) {
-    return (
-      checkUpgrade(facts, data.identity, remains, 'force') ??
-      prepare(request, 'copy', 'copying the data')
+  if (obstacle === null)
+    return checkUpgrade(
+      facts,
+      data.identity,
+      remains,
+      prepare(request, 'copy', 'copying the data'),
     );
-  }
   return typeof obstacle === 'string' ? ignore(request, obstacle) : obstacle;
 }
 

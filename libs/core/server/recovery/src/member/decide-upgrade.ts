@@ -8,25 +8,31 @@ import { FEATURE_MIN, featureTooLow, refusalToRaise } from '@conclave/statemachi
 import type { MemberIdentity } from '../formats/identities.js';
 import type { Contents } from './contents.js';
 import { type PeerCopy, type StartFacts, type StartFlags, reportsOf } from './facts.js';
-import { type Decision, observe, refuse } from './plan.js';
+import { type Decision, type Plan, observe, refuse, warn } from './plan.js';
 
-/** Returns null if the member may run on its data. A copy becomes a separate cluster, which has no peers. */
+/** Returns `plan` if the member may run on its data. A copy becomes a separate cluster, which has no peers. */
 export function checkUpgrade(
   { flags, peers }: StartFacts,
   { clusterId }: MemberIdentity,
   { upgrade, clusterFeature }: Contents,
-  start: 'continue' | 'force' | 'copy',
-): Decision | null {
-  if (upgrade === undefined) return null;
+  plan: Plan,
+): Decision {
+  if (upgrade === undefined) return plan;
   // A raise in the log may have failed, and a forced start makes no later check.
-  const feature = (start !== 'continue' && clusterFeature) || upgrade.feature;
-  if (!needsRaise(flags, feature)) return null;
-  const replies = start === 'copy' ? [] : peers;
+  const feature = (plan.type !== 'continue' && clusterFeature) || upgrade.feature;
+  if (!needsRaise(flags, feature)) return plan;
+  const replies = plan.type === 'copy' ? [] : peers;
   if (replies === undefined) return observe('peers');
   const running = reportsOf(replies).filter((peer) => peer.clusterId === clusterId);
   // The cluster was raised while this member was away.
-  if (highestFeature(running) >= FEATURE_MIN) return null;
-  return refusal(flags, feature, running, upgrade.heldFeature > feature);
+  if (highestFeature(running) >= FEATURE_MIN) return plan;
+  const message = `the feature number will be raised from ${feature} to ${FEATURE_MIN}`;
+  const advice =
+    'this cannot be undone; to return to the earlier release, you need a backup from it';
+  return (
+    refusal(flags, feature, running, upgrade.heldFeature > feature) ??
+    warn(plan, { message, advice })
+  );
 }
 
 /** Returns null if a member without usable data may join this cluster. */

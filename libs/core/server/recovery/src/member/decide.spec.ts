@@ -468,7 +468,11 @@ describe('data below the required feature number', () => {
     data: { incarnation: 11n, last: null },
   } as const;
   examples({ data: DATA, contents: stored(OLD) }, [
-    ['starts if the peers are down', {}, /^continue/],
+    [
+      'starts if the peers are down',
+      {},
+      /^continue.*\nwarning: .*raised from 13 to 14: this cannot be undone/,
+    ],
     ['starts beside this release', peer({ feature: OLD, isOlderRelease: false }), /^continue/],
     ['starts beside another cluster', peer({ clusterId: 8n, isOlderRelease: true }), /^continue/],
     ['is refused beside an older member', older, RUNNING],
@@ -497,7 +501,7 @@ describe('data below the required feature number', () => {
       { ...held, ...peer({ feature: FEATURE_MIN, isOlderRelease: true }) },
       /^continue/,
     ],
-    ['is forced', { flags: { force: true } }, /^force/],
+    ['is forced', { flags: { force: true } }, /^force.*\nwarning: .*raised from 13 to 14/],
     ['is not forced if it is held', { ...held, flags: { force: true } }, HELD],
     [
       'is not forced against a hold that a raise in the log may not have ended',

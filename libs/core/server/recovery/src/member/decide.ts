@@ -118,9 +118,8 @@ function decideRestart(facts: StartFacts, self: MemberIdentity, mixed: MixedData
     checkOwner(facts, self, contents) ??
     checkTwins(facts, self, contents) ??
     (facts.flags.force ? decideForce(facts, self, contents) : { type: 'continue', reason });
-  const { type } = plan;
-  const runs = type === 'continue' || type === 'force' || type === 'copy';
-  const decision = (runs ? checkUpgrade(facts, self, contents, type) : null) ?? plan;
+  const runs = plan.type === 'continue' || plan.type === 'force' || plan.type === 'copy';
+  const decision = runs ? checkUpgrade(facts, self, contents, plan) : plan;
   return mixed === null ? decision : warn(decision, mixedWarning(mixed, contents));
 }
 

@@ -36,6 +36,7 @@ test.each([
   ['descendant', MAIN, { ...log(15, [4, 1]), commitIndex: 9 }],
   ['fork', log(15, [4, 1]), MAIN],
   ['unknown', log(15), log(20)],
+  ['fork', { ...log(15), forkedPeers: [2n] }, { ...log(20), memberId: 2n }],
   ['unknown', copyAt(15, {}), copyAt(20, {})],
   ['fork', summary(1, 5, [4, 1]), summary(2, 90, [80, 3])],
   ['unknown', summary(1, 5, [4, 1]), summary(1, 90, [80, 3])],
