@@ -20,8 +20,8 @@ export async function canCopyRevocations(
   source: RemoteCluster,
   target: RemoteCluster,
 ): Promise<boolean> {
-  const states = await Promise.all([source, target].map((one) => ConclaveTarget.stateOf(one)));
-  return !states.includes(null);
+  if ((await ConclaveTarget.stateOf(source)) === null) return false;
+  return (await ConclaveTarget.stateOf(target)) !== null;
 }
 
 /**
