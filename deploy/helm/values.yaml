@@ -147,9 +147,10 @@ access:
   declaration: {}
   # A Secret whose keys the users name in passwordFile.
   passwordSecret: ''
-  # Deletes the users, passwords, roles, permissions and limits that the declaration omits. Without it, a rollback
-  # keeps what an upgrade has granted.
+  # A declaration with users or roles needs one of these two. prune deletes the users, roles and limits that the
+  # declaration omits. keepUndeclared keeps them, so a user that you remove from the declaration keeps its access.
   prune: false
+  keepUndeclared: false
 
 backup:
   # Enables continuous backup, as in s3://bucket/prefix. If it holds a backup and all volumes are empty, the members

@@ -10,8 +10,15 @@ That Job gets a random name, because with a checksum, a return to earlier values
 */}}
 {{- $access := .Values.access | default dict -}}
 {{- with $access.declaration }}
-{{- if and (hasKey . "authentication") (not $.Values.auth.enabled) }}
+{{- if and .authentication (not $.Values.auth.enabled) }}
 {{- fail "set auth.enabled instead of access.declaration.authentication, so that the chart's own commands can log in" }}
+{{- end }}
+{{- /* `apply` refuses these too, but only after the members have restarted. */}}
+{{- if and (or .users .roles) (not $.Values.auth.enabled) (not (hasKey . "authentication")) }}
+{{- fail "the users and roles of access.declaration protect nothing without authentication; set auth.enabled=true, or access.declaration.authentication=false to leave the cluster open" }}
+{{- end }}
+{{- if and (or (hasKey . "users") (hasKey . "roles") .authentication) (not (or $access.prune $access.keepUndeclared)) }}
+{{- fail "set access.prune=true to delete the users and roles that access.declaration omits, or access.keepUndeclared=true to keep them. Either way, a declared user or role loses whatever the declaration does not give it" }}
 {{- end }}
 {{- $members := list -}}
 {{- range until (int $.Values.members.replicas) -}}
@@ -44,7 +51,8 @@ spec:
   template:
     {{- include "conclave.pod" (list $ "access" $.Values.scaleDownJob) | nindent 4 }}
       restartPolicy: Never
-      {{- $wait := list "wait" "until conclavectl user list > /dev/null; do sleep 3; done" }}
+      {{- $ready := ternary "auth status | grep -q true" "user list > /dev/null" (eq (toString $.Values.auth.enabled) "true") }}
+      {{- $wait := list "wait" (printf "until conclavectl %s; do sleep 3; done" $ready) }}
       {{- $apply := list "apply" "printenv DECLARATION | conclavectl apply - --prune=$PRUNE" }}
       {{- range $field, $step := dict "initContainers" $wait "containers" $apply }}
       {{ $field }}:

@@ -59,7 +59,7 @@ test('nothing changes in a dry run, or if root could not log in afterwards', asy
   const locked = await apply(FILE.replace(/ {2}root: .*/, '').replace('[app]', '[ap]'));
   expect(locked).toMatchObject({
     code: 3,
-    stderr: expect.stringMatching(/role "ap" is not declared\n.*root could not log in/),
+    stderr: expect.stringMatching(/role "ap" is not declared.*\n.*root could not log in/),
   });
   expect(await snapshot()).toEqual(before);
 });
@@ -86,27 +86,23 @@ test('a changed key is kept, and other items are deleted only with --prune', asy
     'quota set app/ --keys 7',
   ])
     expect((await ctl(line)).code).toBe(0);
-  expect((await apply(FILE)).stdout).toMatch(/^nothing to change\nkept 1 key .*\nkept 3 items/);
+  expect(await apply(FILE)).toMatchObject({
+    code: 3,
+    stderr: expect.stringContaining('omits: old'),
+  });
+  expect((await apply(FILE, '--prune=false')).stdout).toMatch(
+    /^- role app: read on key shared\n1 change made\nkept 1 key .*\nkept 2 items/,
+  );
   const withoutRoot = FILE.replace(/ {2}root: .*/, '');
-  expect((await apply(withoutRoot, '--prune')).stdout.split('\n').slice(0, 4)).toEqual([
+  expect((await apply(withoutRoot, '--prune')).stdout.split('\n').slice(0, 3)).toEqual([
     '- user old',
-    '- role app: read on key shared',
     '- quota app/: keys',
-    '3 changes made',
+    '2 changes made',
   ]);
   expect((await ctl('user list')).stdout).toBe('app\nroot\n');
   expect((await ctl('get app/port')).stdout).toContain('9090');
   expect((await apply(FILE, '--prune')).stdout).toMatch(/^nothing to change/);
 });
-
-test.each(['users:', 'authentication: true'])(
-  '--prune warns that %s withdraws nothing',
-  async (text) => {
-    const { stdout, stderr } = await apply(text, '--prune');
-    expect(stdout).toBe('nothing to change\n');
-    expect(stderr).toContain('all users keep their access; to delete them, write "users: {}"');
-  },
-);
 
 test("new passwords are set, and the caller's own comes last", async () => {
   for (const name of ['root', 'app'])
@@ -121,18 +117,18 @@ test("new passwords are set, and the caller's own comes last", async () => {
   );
 });
 
-test('user passwd fails after --prune has removed a password, and both printed remedies work', async () => {
+test('user passwd fails after apply has removed a password, and both remedies work', async () => {
   const url = String(cluster.gateways[0]?.clientUrl);
   const passwd = ['user', 'passwd', 'app', '--interactive=false', ...login];
   const setPassword = (input: string) =>
     runApp('cli', [...passwd, `--endpoints=${url}`], { input });
   const reads = async (password: string): Promise<boolean> =>
     (await ctl('get app/port', [`--user=app:${password}`])).code === 0;
-  const remove = () => apply(FILE.replace(', passwordFile: app.password', ''), '--prune');
+  const remove = () => apply(FILE.replace('passwordFile: app.password', 'keepPassword: false'));
 
-  expect((await remove()).stderr).toContain('set users.app.passwordFile and run apply --prune');
+  expect((await remove()).code).toBe(0);
   expect(await reads('app-2')).toBe(false);
-  await apply(FILE, '--prune');
+  await apply(FILE);
   expect(await reads('app-2')).toBe(true);
 
   await remove();

@@ -41,7 +41,11 @@ const FULL = {
   },
   tls: { enabled: true, extraDnsNames: ['etcd.example.org'], extraIpAddresses: ['192.0.2.1'] },
   auth: { enabled: true },
-  access: { declaration: { users: { app: { passwordFile: 'app' } } }, passwordSecret: 'users' },
+  access: {
+    declaration: { users: { app: { passwordFile: 'app' } } },
+    passwordSecret: 'users',
+    prune: true,
+  },
   backup: {
     url: 's3://bucket/new?region=eu-west-1&path-style=true',
     restoreFrom: 's3://bucket/old',
@@ -325,7 +329,11 @@ withHelm(
   'every declared user gets a certificate of its own, and a rollback applies the declaration',
   async () => {
     const users = { app: {}, App: {}, 'a@b': {}, root: {} };
-    const objects = await render({ tls: OPERATORS.tls, access: { declaration: { users } } });
+    const objects = await render({
+      tls: OPERATORS.tls,
+      auth: { enabled: true },
+      access: { declaration: { users }, prune: true },
+    });
     const issued = Object.values(objects).filter(({ spec }) =>
       /-user[-.][a-z0-9]+$/.test(spec?.secretName),
     );
@@ -344,11 +352,21 @@ withHelm(
     expect(await notes(FULL)).toContain(
       'get secret backup-key s3 users kv-conclave-root kv-conclave-ca -o',
     );
-    expect(await notes({ access: { declaration: { users: { app: {} } } } })).toMatch(
-      /no credential for the user app[^]*without access.prune/,
+    const declaration = { authentication: false, users: { app: {} } };
+    expect(await notes({ access: { declaration, keepUndeclared: true } })).toContain(
+      'no credential for the user app',
     );
   },
 );
+
+withHelm('declared users need a choice about authentication and about other users', async () => {
+  const declaration = { users: { app: {} } };
+  const open = await template({ auth: { enabled: false }, access: { declaration, prune: true } });
+  expect(open.stderr).toContain('access.declaration.authentication=false');
+  const silent = await template({ auth: { enabled: true }, access: { declaration } });
+  expect(silent.stderr).toContain('access.keepUndeclared=true');
+  await render({ access: { declaration: { keys: { a: 'b' } } } });
+});
 
 withHelm('the notes warn if no member compacts the history', async () => {
   const warning = 'automatic compaction is off';

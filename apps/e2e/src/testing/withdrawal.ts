@@ -106,7 +106,10 @@ function declaration(base: AccessFile, isWithdrawn: boolean): AccessFile {
       narrowed: { roles: ['narrowed'] },
       emptied: { roles: ['emptied'] },
       rotated: { ...reader, passwordFile: isWithdrawn ? 'second.password' : 'first.password' },
-      unset: { ...reader, ...(!isWithdrawn && { passwordFile: 'first.password' }) },
+      unset: {
+        ...reader,
+        ...(isWithdrawn ? { keepPassword: false } : { passwordFile: 'first.password' }),
+      },
     },
   };
 }

@@ -70,7 +70,7 @@ export {
 } from './calls/response-budget.js';
 export { type MessageSource, StreamedMessage } from './calls/streamed-message.js';
 export { NumberMap } from './collections/number-map.js';
-export { ODD_SEPARATORS_MAX, describeOddSeparator, describeOddSpace } from './text/odd-space.js';
+export { invisibleCharacterIn } from './text/invisible-character.js';
 export { parsePeerUrls } from './text/peer-urls.js';
 export { Random } from './random.js';
 export {

@@ -27,6 +27,7 @@ const SECURE_VALUES = {
   access: {
     declaration: { users: { app: { passwordFile: 'password' } }, keys: { price: '$(5)' } },
     passwordSecret: 'root-password',
+    prune: true,
   },
   discovery: { enabled: true },
   networkPolicy: { enabled: true },

@@ -131,26 +131,24 @@ function refusals(before: Model, file: Partial<Model>, prunes: boolean, caller: 
     'who runs this command':
       caller !== 'root' &&
       !(after.users[caller]?.roles.includes('root') && after.users[caller].password),
-    'created without a password':
-      before.authentication &&
-      !prunes &&
-      users.some(([name, { password }]) => password && before.users[name]?.password === null),
+    'the file does not mention': users.some(
+      ([name, { password, keepsPassword }]) =>
+        name !== 'root' &&
+        !password &&
+        keepsPassword === undefined &&
+        (before.authentication
+          ? before.users[name]?.password
+          : file.authentication && before.users[name]),
+    ),
+    'protect nothing':
+      !after.authentication && users.length + Object.keys(file.roles ?? {}).length > 0,
+    'users that the file omits':
+      prunes &&
+      !file.users &&
+      (file.roles || file.authentication) &&
+      Object.keys(before.users).some((name) => name !== 'root'),
     'raise the limit': overflows,
   }).flatMap(([reason, applies]) => (applies ? reason : []));
-}
-
-/** Until authentication is enabled, no request reveals that a user cannot get a password. A dry run only warns. */
-function hasHiddenConflict(before: Model, file: Partial<Model>, prunes: boolean): boolean {
-  if (prunes || before.authentication || !file.authentication) return false;
-  return Object.entries(file.users ?? {}).some(([name, { password, roles }]) => {
-    const old = before.users[name];
-    return (
-      name !== 'root' &&
-      password &&
-      old?.password === null &&
-      old.roles.some((role) => !roles.includes(role))
-    );
-  });
 }
 
 test.each(CASES)(
@@ -191,11 +189,6 @@ test.each(CASES)(
     expect(violations).toEqual([]);
     expect(announced).toEqual(interrupted);
     const reasons = refusals(before, file, prunes, caller);
-    if (reasons.length === 0 && hasHiddenConflict(before, file, prunes)) {
-      expect(dry.err).toContain('the command will fail if');
-      expect(real).toMatchObject({ code: 1, err: expect.stringContaining('still differs') });
-      return;
-    }
     expect({ ...dry, out: dry.out.replace('would be made', 'made') }).toEqual({
       ...real,
       writes: 0,
@@ -212,7 +205,12 @@ test.each(CASES)(
     afterWrite = interruptAt(1 + random.below(real.writes));
     expect((await run()).code).not.toBe(0);
     afterWrite = inspect;
-    expect((await run()).code).toBe(0);
+    let again = await run();
+    if (!store.auth.enabled && again.err.includes('may have a password')) {
+      for (const user of Object.values(file.users ?? {})) user.keepsPassword ??= true;
+      again = await run();
+    }
+    expect(again.code).toBe(0);
     expect(violations).toEqual([]);
     await expectStore(after);
   },
@@ -348,23 +346,55 @@ keys: {}
     expect(await apply(file, ['--prune'])).toMatchObject({ code: 0, writes: 0 });
   });
 
-  test.each([
-    ['keepPassword: false', text.replace('roles: []', 'keepPassword: false')],
-    ['another first line', text.replace(/.*/, '# Users')],
-  ])('removes a password with %s', async (_, file) => {
-    expect((await apply(file, ['--prune'])).err).toContain('To undo that');
+  test('removes a password with keepPassword: false', async () => {
+    await apply(text.replace('roles: []', 'keepPassword: false'));
     expect(store.passwordOf('ann')).toBeNull();
   });
 });
 
-test('a user that cannot get its password does not leave the store open', async () => {
-  await store.load({
-    ...EMPTY,
-    roles: { a: [] },
-    users: { ann: { roles: ['a'], password: null } },
+describe('an edited file', () => {
+  const both = withAnn({ a: [WIDE], b: [OTHER] });
+  const roles = 'roles: { a: { permissions: [{ key: b, access: readwrite }] } }';
+
+  test('narrows its roles and users without --prune', async () => {
+    await store.load(both);
+    expect((await apply(textOf(withAnn({ a: [NARROW] })))).code).toBe(0);
+    await expectStore(withAnn({ a: [NARROW] }));
   });
-  expect((await apply(textOf(withAnn({})))).err).toContain('still differs');
-  expect(store.auth.enabled).toBe(true);
+
+  test.each([
+    [`${roles}\nusers: {}`, [], 'omits: ann. To delete them, add --prune'],
+    [roles, [], 'omits: ann'],
+    ['users:', [], 'omits: ann'],
+    ['users:', ['--prune'], 'write "users: {}"'],
+    ['authentication: true', ['--prune'], 'write "users: {}"'],
+    [`${roles}\nusers: { ann: { roles: [b], keepPassword: true } }`, [], '"b" is not declared'],
+    ['users: { ann: { roles: [a] } }', [], 'has a password'],
+    ['users: { ann: { roles: [a] } }', ['--prune'], 'has a password'],
+    ['users: { root: { keepPassword: false } }', ['--prune'], 'cannot be removed'],
+    [`${roles.replace('key: b', 'key: b\u00a0')}\nusers: {}`, ['--prune'], 'U+00A0'],
+  ])('%j with %j changes nothing, and prints the choices', async (text, flags, problem) => {
+    await store.load(both);
+    const err = expect.stringContaining(problem);
+    expect(await apply(text, flags)).toMatchObject({ code: 3, writes: 0, err });
+  });
+
+  test.each([
+    ['users: {}', ['--prune=false']],
+    ['keys: { k: v }', []],
+    ['quotas: {}', ['--prune']],
+  ])('%j with %j keeps other users', async (text, flags) => {
+    await store.load(both);
+    expect((await apply(text, flags)).code).toBe(0);
+    expect(store.passwordOf('ann')).toBe('old');
+  });
+
+  test('must state that authentication stays disabled', async () => {
+    await store.load(EMPTY);
+    const err = expect.stringContaining('protect nothing');
+    expect(await apply('users: { ann: }')).toMatchObject({ code: 3, writes: 0, err });
+    expect((await apply('authentication: false\nusers: { ann: }')).code).toBe(0);
+  });
 });
 
 test('keys are created under a rate limit, in few requests', async () => {
@@ -486,17 +516,5 @@ describe('--initial, if a role has existed before', () => {
     }
     expect(problems).toEqual([problem, problem, '', '']);
     expect(problems[0]).toContain('in the file. Hint: ');
-  });
-});
-
-test('a non-breaking space at the end of a value is named, whether or not the file applies', async () => {
-  await store.load(EMPTY);
-  expect(await apply('users:\n  ann: { roles: [root\u00a0] }\n')).toMatchObject({
-    code: 3,
-    err: expect.stringContaining('line 2, column 22 has a non-breaking space'),
-  });
-  expect(await apply('keys:\n  a: b\u00a0\n')).toMatchObject({
-    code: 0,
-    err: expect.stringContaining('Warning: line 2, column 7 has a non-breaking space'),
   });
 });

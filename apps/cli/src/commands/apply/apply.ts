@@ -7,7 +7,7 @@ import { type NativeContext, nativeCommand } from '../../shared/subcommand/nativ
 import type { AccessStep } from './access-model.js';
 import { callerOf, checkDeclaration, checkQuotas, checkRootAccess } from './check-declaration.js';
 import { readClusterState } from './cluster-state.js';
-import { type ClusterState, type Declaration, ROOT } from './declaration.js';
+import type { ClusterState, Declaration } from './declaration.js';
 import { APPLY } from './flags.js';
 import {
   beginInitialRun,
@@ -41,17 +41,24 @@ async function apply(context: NativeContext): Promise<void> {
   const plan = await compare(endpoints, wanted, options);
   const problems = [
     ...plan.problems,
-    ...checkDeclaration(wanted, plan.state, prunes, options.caller),
+    ...checkDeclaration(
+      wanted,
+      plan.state,
+      flags.isSet('prune') ? prunes : undefined,
+      options.caller,
+    ),
     ...(await checkRootAccess(context, wanted, plan.state)),
     ...checkQuotas(wanted, plan.state, prunes),
   ];
-  const { warnings = [] } = wanted;
-  if (problems.length > 0) throw invalid(file, [...problems, ...warnings]);
-  for (const line of warnings) context.err.print(line);
+  if (problems.length > 0) throw invalid(file, problems);
   for (const warning of plan.warnings) context.err.print(`Warning: ${warning}`);
   if (isDryRun) for (const { text } of plan.changes) out.print(text);
   else if (!(await execute(context, file, wanted, plan, options))) return;
   for (const line of summary(wanted, plan, isDryRun)) out.print(line);
+}
+
+interface ApplyOptions extends PasswordOptions {
+  readonly prunes: boolean;
 }
 
 interface Comparison extends ChangePlan {
@@ -63,7 +70,7 @@ interface Comparison extends ChangePlan {
 async function compare(
   endpoints: Endpoints,
   wanted: Declaration,
-  options: PasswordOptions,
+  options: ApplyOptions,
 ): Promise<Comparison> {
   const state = await readClusterState(endpoints, [...(wanted.keys?.keys() ?? [])]);
   const { passwords, problems, warnings } = await comparePasswords(
@@ -72,21 +79,6 @@ async function compare(
     state,
     options,
   );
-  for (const [name, { roles }] of options.prunes ? [] : (wanted.users ?? [])) {
-    for (const role of state.users.get(name)?.roles ?? []) {
-      if (!roles.includes(role))
-        warnings.push(
-          `user ${escapeText(name)} keeps the role ${escapeText(role)}; to revoke it, add --prune`,
-        );
-    }
-  }
-  for (const section of options.prunes ? (['users', 'roles'] as const) : []) {
-    if (wanted[section] !== undefined) continue;
-    if ([...state[section].keys()].every((name) => name === ROOT)) continue;
-    warnings.push(
-      `"${section}:" is missing or has no value, so all ${section} keep their access; to delete them, write "${section}: {}"`,
-    );
-  }
   const plan = planChanges(wanted, state, { ...options, passwords });
   for (const [name, step] of plan.interruptions) warnings.push(interruptionWarning(name, step));
   return { state, problems, warnings, ...plan };
@@ -106,7 +98,7 @@ async function execute(
   file: string,
   wanted: Declaration,
   { changes }: ChangePlan,
-  options: PasswordOptions,
+  options: ApplyOptions,
 ): Promise<boolean> {
   const { endpoints, out } = context;
   const { isInitial } = options;

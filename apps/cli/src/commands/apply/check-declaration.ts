@@ -25,35 +25,55 @@ function certificateUser({ flags, environment }: NativeContext): string | undefi
   return /^CN=(.*)$/m.exec(new X509Certificate(fs.readFileSync(file)).subject)?.[1];
 }
 
+/** `prunes` is undefined if the command has neither `--prune` nor `--prune=false`. */
 export function checkDeclaration(
   wanted: Declaration,
   state: ClusterState,
-  prunes: boolean,
+  prunes: boolean | undefined,
   caller: string | undefined,
 ): string[] {
-  const problems: string[] = [];
+  const problems = prunes === false ? [] : checkOtherUsers(wanted, state, prunes === true);
   if (wanted.authentication === false && state.authentication) {
     problems.push('authentication: it is enabled, and only `conclavectl auth disable` disables it');
   }
-  const keepsRoles = !prunes || wanted.roles === undefined;
+  const restricts = Boolean(wanted.users?.size) || Boolean(wanted.roles?.size);
+  if (restricts && wanted.authentication === undefined && !state.authentication) {
+    problems.push(
+      'authentication: it is disabled, so users and roles protect nothing; add "authentication: true" to enable it, or "authentication: false" to leave the cluster open',
+    );
+  }
+  const keepsRoles = prunes === false || wanted.roles === undefined;
   for (const [name, { roles }] of wanted.users ?? []) {
     const unknown = roles.filter(
       (role) => role !== ROOT && !wanted.roles?.has(role) && !(keepsRoles && state.roles.has(role)),
     );
     problems.push(
       ...unknown.map(
-        (role) => `users.${escapeText(name)}.roles: role "${escapeText(role)}" is not declared`,
+        (role) =>
+          `users.${escapeText(name)}.roles: role "${escapeText(role)}" is not declared; add it to roles, or remove it from this user`,
       ),
     );
   }
-  const isPruned =
-    prunes && wanted.users !== undefined && state.authentication && caller !== undefined;
-  if (isPruned && caller !== ROOT && !wanted.users?.get(caller)?.roles.includes(ROOT)) {
-    problems.push(
-      `users: --prune would take the root role from ${escapeText(caller)}, who runs this command; run it as root`,
-    );
+  if (state.authentication && caller !== undefined && caller !== ROOT) {
+    const declared = wanted.users?.get(caller);
+    if (declared ? !declared.roles.includes(ROOT) : prunes && wanted.users)
+      problems.push(
+        `users: the file would take the root role from ${escapeText(caller)}, who runs this command; run it as root`,
+      );
   }
   return problems;
+}
+
+/** An omitted user may have been removed from the file, unless that has only keys and quotas. */
+function checkOtherUsers(wanted: Declaration, state: ClusterState, prunes: boolean): string[] {
+  const { users, roles, authentication, hasBlankUsers } = wanted;
+  if (users ? prunes : !(roles || authentication || hasBlankUsers)) return [];
+  const others = [...state.users.keys()].filter((name) => name !== ROOT && !users?.has(name));
+  if (others.length === 0) return [];
+  const deletion = users ? 'add --prune' : 'write "users: {}" and use --prune';
+  return [
+    `users: the cluster has users that the file omits: ${escapeText(others.join(', '))}. To delete them, ${deletion}. To keep them, declare them or use --prune=false`,
+  ];
 }
 
 /** Root needs a password from the file, or the certificate that this command has been accepted with. */

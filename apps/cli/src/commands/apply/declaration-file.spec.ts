@@ -14,33 +14,28 @@ function parse(text: string): ReturnType<typeof parseDeclaration> {
   });
 }
 
-test('a non-breaking space that breaks the syntax is named', () => {
-  expect(parse('keys:\n  a: 1\n  b:\u00a02\n  c: 3\n')).toEqual([
-    expect.stringContaining('line 3, column 5 has a non-breaking space'),
-  ]);
-});
-
 test.each([
-  { text: 'authentication:\u00a0true', at: 'line 1, column 16' },
-  { text: 'authentication: true\u00a0', at: 'line 1, column 21' },
-  { text: 'keys:\n\u00a0\u00a0a: b', at: 'line 2, column 1' },
-  { text: 'keys:\n  a:\u00a0b', at: 'line 2, column 5' },
-])('an invalid field names a non-breaking space that causes it ($at)', ({ text, at }) => {
-  expect(parse(text)).toContainEqual(expect.stringContaining(`${at} has a non-breaking space`));
+  'roles: { a: { permissions: [{ access: read, prefix: app/_ }] } }',
+  'roles: { a: { permissions: [{ access: read, key: "a_# b" }] } }',
+  'roles: { a: { permissions: [{ access: read, key: a, rangeEnd: b_ }] } }',
+  'roles: { a_: }',
+  'users: { _ann: }',
+  'users: { ann: { roles: [a_] } }',
+  'quotas: { a/_: }',
+  'keys: { a_: b }',
+])('%s is refused with an invisible character, and accepted as printed', (text) => {
+  expect(parse(text.replace('_', '\u200b'))).toEqual([expect.stringContaining('U+200B')]);
+  const [problem] = parse(text.replace('_', '\u00a0')) as string[];
+  expect(problem).toContain('U+00A0');
+  const binary = /!!binary .*/.exec(problem!)![0];
+  expect(parse(text.replace(/"a_# b"|[\w/]*_\w*/, binary))).not.toBeInstanceOf(Array);
 });
 
-test('a non-breaking space causes no warning in quotes or between words', () => {
-  expect(parse('keys:\n  a: "\u00a0"\n  b: 10\u00a0km\n')).toEqual({
-    keys: new Map([
-      ['a', '\xc2\xa0'],
-      ['b', '10\xc2\xa0km'],
-    ]),
+test('values, ordinary spaces and the keys of an export are not checked', () => {
+  expect(parse('keys: { a b: 10\u00a0km }')).toEqual({ keys: new Map([['a b', '10\xc2\xa0km']]) });
+  expect(parse('# Passwords cannot be exported.\nkeys: { "\u00a0": a }')).toEqual({
+    keys: new Map([['\xc2\xa0', 'a']]),
   });
-});
-
-test('a file has at most 10 warnings', () => {
-  const lines = Array.from({ length: 11 }, (_, i) => `  k${i}: v\u00a0\n`);
-  expect(parse(`keys:\n${lines.join('')}`)).toHaveProperty('warnings.length', 10);
 });
 
 test('values keep their text, and root always has its role', () => {
@@ -177,14 +172,20 @@ test('an exported state is read as the same state', () => {
   const permissions = [
     { ...prefixRange(''), access: 'read' },
     { ...prefixRange('a\xff'), access: 'write' },
-    { key: 'k', rangeEnd: '', access: 'readwrite' },
+    { key: 'k\xc2\xa0', rangeEnd: '', access: 'readwrite' },
     { key: 'k', rangeEnd: '\0', access: 'read' },
   ] as const;
   const values = ['', 'null', '~', ' a\n\nb\n\n', '\xff\0', '\xc3\xa9', '\r\n', '\0\x1b', '<<'];
   const state: Parameters<typeof formatDeclaration>[0] = {
     authentication: true,
-    roles: new Map([['true', permissions]]),
-    users: new Map([['é', { roles: ['true'] }]]),
+    roles: new Map([
+      ['true', permissions],
+      ['\u00a0', []],
+    ]),
+    users: new Map([
+      ['é', { roles: ['true'] }],
+      ['\u200b', { roles: ['\u00a0'] }],
+    ]),
     quotas: new Map([
       ['a/', { bytes: 5, priority: 'low' }],
       ['\xfe', {}],

@@ -2,10 +2,12 @@
 import { isUtf8 } from 'node:buffer';
 import {
   type ByteString,
+  decodeUtf8,
   encodeUtf8,
   escapeText,
   fileText,
   fromByteString,
+  invisibleCharacterIn,
   parseBytes,
   secretText,
   toByteString,
@@ -33,9 +35,9 @@ export const KEYS_MAX = 10_000;
 const ERRORS_MAX = 100;
 /** bcrypt's limit. */
 const PASSWORD_BYTES_MAX = 72;
+const EXPORT_LINE = ' Passwords cannot be exported.';
 /** An export that begins with this line omits passwords without `keepPassword`. */
-const LEGACY_EXPORT_LINE =
-  '# Passwords cannot be exported. Add passwordFile to each user who logs in with one.';
+const LEGACY_EXPORT_LINE = `${EXPORT_LINE} Add passwordFile to each user who logs in with one.`;
 
 /** Returns the declaration, or all errors in it. `readFile` resolves the paths of password files. */
 export function parseDeclaration(
@@ -45,7 +47,7 @@ export function parseDeclaration(
   const result = parse(bytes, readFile);
   if (typeof result === 'string') return [result];
   const { errors, declaration } = result;
-  return errors.length > 0 ? [...errors, ...(declaration.warnings ?? [])] : declaration;
+  return errors.length > 0 ? errors : declaration;
 }
 
 /** Returns the users' names, or a syntax error. An invalid field must not prevent a revocation. */
@@ -61,61 +63,62 @@ function parse(
   if (bytes.length > FILE_BYTES_MAX) return 'the file exceeds 16 MiB';
   const file = fileText(bytes);
   if (!file.ok) return file.reason;
-  let root, warnings;
+  let root;
   try {
-    ({ root, warnings } = readYaml(file.text));
+    root = readYaml(file.text);
   } catch (error) {
     return failureText(error);
   }
   if (!(root instanceof Map))
-    return ['the file must contain a mapping, such as "authentication: true"', ...warnings].join(
-      '; ',
-    );
+    return 'the file must contain a mapping, such as "authentication: true"';
   // As in a Compose file, such fields only hold anchors.
   for (const name of root.keys()) if (String(name).startsWith('x-')) root.delete(name);
   // An editor or a linter may have added comments or `---` above that line.
   const header = file.text.split(/^[^#\s-]/m, 1)[0] ?? '';
-  const reader = new Reader(readFile, header.includes(LEGACY_EXPORT_LINE));
-  const declaration = { ...reader.declaration(root), ...(warnings.length > 0 && { warnings }) };
-  return { declaration, errors: reader.errors };
+  const reader = new Reader(readFile, header);
+  return { declaration: reader.declaration(root), errors: reader.errors };
 }
 
 /** Each method records an error under `at`, the path in the file, and returns a placeholder. */
 class Reader {
   readonly errors: string[] = [];
   readonly #readFile: (file: string) => Uint8Array;
-  readonly #isLegacyExport: boolean;
+  /** The comments at the start of the file. */
+  readonly #header: string;
 
-  constructor(readFile: (file: string) => Uint8Array, isLegacyExport: boolean) {
+  constructor(readFile: (file: string) => Uint8Array, header: string) {
     this.#readFile = readFile;
-    this.#isLegacyExport = isLegacyExport;
+    this.#header = header;
   }
 
   declaration(root: unknown): Declaration {
     const all = this.#fields(root, '', ['authentication', 'roles', 'users', 'quotas', 'keys']);
     const section = <T>(
-      name: keyof typeof all,
-      isName: boolean,
-      read: (value: unknown, at: string, key: string) => T,
+      field: keyof typeof all,
+      readKey: (value: unknown, at: string) => string,
+      read: (value: unknown, at: string, entry: string) => T,
     ): Map<string, T> | undefined =>
-      isBlank(all[name])
+      isBlank(all[field])
         ? undefined
         : new Map(
-            this.#entries(all[name], name).map(([given, value]) => {
-              const at = `${name}.${escapeText(String(given))}`;
-              const key = isName ? this.#text(given, at) : this.#bytes(given, at);
-              if (key === '') this.#fail(name, 'an entry has an empty name');
-              return [key, read(value, at, key)];
+            this.#entries(all[field], field).map(([given, value]) => {
+              const at = `${field}.${escapeText(String(given))}`;
+              const entry = readKey(given, at);
+              if (entry === '') this.#fail(field, 'an entry has an empty name');
+              return [entry, read(value, at, entry)];
             }),
           );
+    const [name, key] = [this.#name.bind(this), this.#key.bind(this)];
+    // The keys of an export are data that the cluster has, so none is a typing error.
+    const dataKey = this.#header.includes(EXPORT_LINE) ? this.#bytes.bind(this) : key;
     const declaration = {
-      ...(this.#isLegacyExport && { isLegacyExport: true }),
+      ...('users' in all && isBlank(all.users) && { hasBlankUsers: true as const }),
       authentication:
         'authentication' in all ? this.#boolean(all.authentication, 'authentication') : undefined,
-      roles: section('roles', true, (value, at) => this.#role(value, at)),
-      users: section('users', true, (value, at, name) => this.#user(value, at, name)),
-      quotas: section('quotas', false, (value, at, prefix) => this.#quota(value, at, prefix)),
-      keys: section('keys', false, (value, at) => this.#bytes(value, at)),
+      roles: section('roles', name, (value, at) => this.#role(value, at)),
+      users: section('users', name, (value, at, user) => this.#user(value, at, user)),
+      quotas: section('quotas', key, (value, at, prefix) => this.#quota(value, at, prefix)),
+      keys: section('keys', dataKey, (value, at) => this.#bytes(value, at)),
     };
     if ((declaration.keys?.size ?? 0) > KEYS_MAX)
       this.#fail('keys', `at most ${KEYS_MAX} are allowed; use conclavectl import for more`);
@@ -142,10 +145,10 @@ class Reader {
     const type = { access: this.#oneOf(access, `${at}.access`, ACCESS) };
     if (prefix === null) this.#fail(`${at}.prefix`, 'has no value; for all keys, write prefix: ""');
     if (prefix !== undefined && key === undefined && rangeEnd === undefined)
-      return { ...prefixRange(this.#bytes(prefix, `${at}.prefix`)), ...type };
+      return { ...prefixRange(this.#key(prefix, `${at}.prefix`)), ...type };
     const range = {
-      key: this.#bytes(key ?? '', `${at}.key`),
-      rangeEnd: this.#bytes(rangeEnd ?? '', `${at}.rangeEnd`),
+      key: this.#key(key ?? '', `${at}.key`),
+      rangeEnd: this.#key(rangeEnd ?? '', `${at}.rangeEnd`),
     };
     if (prefix !== undefined || range.key === '')
       this.#fail(at, 'set either prefix, or key and optionally rangeEnd');
@@ -160,14 +163,14 @@ class Reader {
       'passwordFile',
       'keepPassword',
     ]);
-    const listed = this.#list(roles, `${at}.roles`).map((role) => this.#text(role, `${at}.roles`));
+    const listed = this.#list(roles, `${at}.roles`).map((role) => this.#name(role, `${at}.roles`));
     const password =
       passwordFile === undefined ? undefined : this.#password(passwordFile, `${at}.passwordFile`);
-    const keeps = keepPassword ?? String(this.#isLegacyExport);
+    const keeps = keepPassword ?? (this.#header.includes(LEGACY_EXPORT_LINE) ? 'true' : undefined);
     return {
       roles: [...new Set(name === ROOT ? [ROOT, ...listed] : listed)],
       password,
-      ...(this.#boolean(keeps, `${at}.keepPassword`) && { keepPassword: true }),
+      ...(keeps !== undefined && { keepPassword: this.#boolean(keeps, `${at}.keepPassword`) }),
     };
   }
 
@@ -267,6 +270,22 @@ class Reader {
     return toByteString(value instanceof Uint8Array ? value : encodeUtf8(this.#text(value, at)));
   }
 
+  /** A key or a prefix. An invisible character would silently make it another one. */
+  #key(value: unknown, at: string): ByteString {
+    const invisible = typeof value === 'string' && invisibleCharacterIn(value);
+    if (invisible)
+      this.#fail(
+        at,
+        `"${escapeText(value)}" has the invisible character ${invisible}; delete it, or if it is intended, write !!binary ${Buffer.from(value).toString('base64')}`,
+      );
+    return this.#bytes(value, at);
+  }
+
+  /** The name of a user or a role. */
+  #name(value: unknown, at: string): string {
+    return decodeUtf8(fromByteString(this.#key(value, at)));
+  }
+
   #fail(at: string, problem: string): string {
     if (this.errors.length < ERRORS_MAX)
       this.errors.push(at === '' ? problem : `${at}: ${problem}`);
@@ -286,28 +305,33 @@ export function formatDeclaration({
   quotas,
   keys,
 }: {
-  [K in Exclude<keyof Declaration, 'isLegacyExport' | 'warnings'>]: NonNullable<Declaration[K]>;
+  [K in Exclude<keyof Declaration, 'hasBlankUsers'>]: NonNullable<Declaration[K]>;
 }): string {
   const scalar = (text: ByteString): string | Buffer => {
     const bytes = Buffer.from(fromByteString(text));
     return isUtf8(bytes) ? bytes.toString() : bytes;
   };
+  const visible = (text: string | Buffer): string | Buffer =>
+    typeof text === 'string' && invisibleCharacterIn(text) ? Buffer.from(text) : text;
+  const name = (text: ByteString): string | Buffer => visible(scalar(text));
   const permission = (one: Permission): object => {
     const { key, rangeEnd, access } = one;
     const prefix = prefixOf(one);
-    if (prefix !== null) return { prefix: scalar(prefix), access };
-    return { key: scalar(key), ...(rangeEnd !== '' && { rangeEnd: scalar(rangeEnd) }), access };
+    if (prefix !== null) return { prefix: name(prefix), access };
+    return { key: name(key), ...(rangeEnd !== '' && { rangeEnd: name(rangeEnd) }), access };
   };
   const content = {
     authentication,
-    roles: new Map([...roles].map(([name, all]) => [name, { permissions: all.map(permission) }])),
+    roles: new Map(
+      [...roles].map(([role, all]) => [visible(role), { permissions: all.map(permission) }]),
+    ),
     users: new Map(
-      [...users].map(([name, user]) => [
-        name,
-        { roles: user.roles, keepPassword: user.keepPassword },
+      [...users].map(([id, user]) => [
+        visible(id),
+        { roles: user.roles.map(visible), keepPassword: user.keepPassword },
       ]),
     ),
-    quotas: new Map([...quotas].map(([prefix, quota]) => [scalar(prefix), quota])),
+    quotas: new Map([...quotas].map(([prefix, quota]) => [name(prefix), quota])),
     keys: new Map([...keys].map(([key, value]) => [scalar(key), scalar(value)])),
   };
   const document = new Document(content, { customTags: ['binary'], aliasDuplicateObjects: false });
@@ -322,7 +346,6 @@ export function formatDeclaration({
       if (!isSafe) node.type = 'QUOTE_DOUBLE';
     },
   });
-  document.commentBefore =
-    ' Passwords cannot be exported. For a new cluster, replace keepPassword with passwordFile where a user needs one.';
+  document.commentBefore = `${EXPORT_LINE} For a new cluster, replace keepPassword with passwordFile where a user needs one.`;
   return document.toString({ lineWidth: 0, doubleQuotedAsJSON: true });
 }

@@ -35,7 +35,7 @@ export interface User {
   readonly roles: readonly string[];
   /** Absent if the file does not set it. A cluster never reveals it. */
   readonly password?: string | undefined;
-  /** `--prune` leaves a password alone that the file does not set. */
+  /** Whether to keep or remove a password that the file does not set. Absent if the file is silent. */
   readonly keepPassword?: boolean;
 }
 
@@ -49,10 +49,8 @@ export interface Quota {
 
 /** A section that the file omits is undefined, and is never pruned. */
 export interface Declaration {
-  /** The file is an export in the format without `keepPassword`, which is therefore true by default. */
-  readonly isLegacyExport?: boolean;
-  /** Lines to print about probable mistakes in the file's text. */
-  readonly warnings?: readonly string[];
+  /** The file has `users:` without a value, as it does after the last user's lines are deleted. */
+  readonly hasBlankUsers?: true;
   readonly authentication?: boolean | undefined;
   readonly roles?: ReadonlyMap<string, readonly Permission[]> | undefined;
   readonly users?: ReadonlyMap<string, User> | undefined;

@@ -6,10 +6,12 @@ export const APPLY_COMMANDS = clusterCommands('access', {
   'apply FILE|-': {
     summary: 'Creates the users, roles, quotas and initial keys that a file declares',
     flags: APPLY,
-    about: `Validates the whole YAML or JSON file, and then makes only the changes that are missing.
+    about: `Validates the whole YAML or JSON file, and then gives each declared user and role
+exactly what the file declares. If the file omits an existing user or password, or leaves
+authentication disabled without stating it, the command changes nothing and prints the choices.
 It never overwrites or deletes a key, and warns first if a user will briefly lose access that the
 file keeps. It enables authentication only if root can then log in.
-It exits with code 3 if the file is invalid. export -w yaml writes this form:
+It exits with code 3 if it refuses the file. export -w yaml writes this form:
 
   authentication: true
   roles:

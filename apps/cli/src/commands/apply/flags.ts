@@ -8,7 +8,7 @@ export const APPLY = flagsOf([
     'prune',
     '',
     '',
-    'also delete users, passwords, roles, permissions and limits that the file omits',
+    'delete the users, roles and limits that the file omits; --prune=false keeps them',
   ],
 ]);
 

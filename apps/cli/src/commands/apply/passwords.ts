@@ -14,7 +14,6 @@ import { type ClusterState, type Declaration, ROOT, type User } from './declarat
 export type PasswordAction = 'set' | 'recreate';
 
 export interface PasswordOptions {
-  readonly prunes: boolean;
   readonly isInitial: boolean;
   readonly caller: string | undefined;
 }
@@ -32,58 +31,54 @@ export async function comparePasswords(
   options: PasswordOptions,
 ): Promise<PasswordPlan> {
   const plan: PasswordPlan = { passwords: new Map(), problems: [], warnings: [] };
+  // Root's password is never removed, so a file that does not mention it leaves nothing open.
   const managed = new Map(
     [...(wanted.users ?? [])].filter(
-      ([name, user]) =>
-        state.users.has(name) &&
-        (user.password !== undefined || (options.prunes && !user.keepPassword)),
+      ([name, { password, keepPassword }]) =>
+        state.users.has(name) && (password !== undefined || !(keepPassword ?? name === ROOT)),
     ),
   );
   if (managed.has(ROOT) && managed.get(ROOT)?.password === undefined) {
     managed.delete(ROOT);
-    plan.warnings.push(
-      '--prune never removes a password of root; set passwordFile to replace it, or keepPassword: true',
+    plan.problems.push(
+      "users.root.keepPassword: root's password cannot be removed; set passwordFile to replace it",
     );
   }
   if (state.authentication) {
     const anonymous = new Endpoints({ ...connection, login: null });
     await planByLogin(plan, managed, anonymous, options).finally(() => anonymous.close());
-  } else if (wanted.authentication === true) planWithoutLogin(plan, managed, state, options);
-  else if (managed.size > 0)
+  } else if (wanted.authentication === true) planWithoutLogin(plan, managed, options);
+  else if (![...managed.values()].every(isSilent))
     plan.warnings.push(
       'the passwords of existing users are unchanged, because authentication is disabled; apply the file again once it is enabled',
     );
-  if (options.prunes && wanted.isLegacyExport)
-    plan.warnings.push(
-      'this export is in a format without keepPassword, so --prune keeps the passwords that it omits; to remove one, set keepPassword: false',
-    );
-  for (const name of plan.passwords.keys()) {
-    if (managed.get(name)?.password !== undefined) continue;
-    plan.warnings.push(
-      `--prune removes ${state.authentication ? 'the' : 'any'} password of user ${escapeText(name)}, because the file has neither passwordFile nor keepPassword: true for it. To undo that, set users.${escapeText(name)}.passwordFile and run apply --prune again`,
-    );
-  }
   return plan;
+}
+
+function isSilent({ password, keepPassword }: User): boolean {
+  return password === undefined && keepPassword === undefined;
+}
+
+function silenceProblem(name: string, verb: 'has' | 'may have'): string {
+  return `users.${escapeText(name)}: this user ${verb} a password that the file does not mention; add keepPassword: true to keep it, keepPassword: false to remove it, or passwordFile to replace it`;
 }
 
 async function planByLogin(
   { passwords, problems }: PasswordPlan,
   users: ReadonlyMap<string, User>,
   anonymous: Endpoints,
-  { prunes, caller }: PasswordOptions,
+  { caller }: PasswordOptions,
 ): Promise<void> {
-  for (const [name, { password }] of users) {
+  for (const [name, user] of users) {
+    const { password } = user;
     const stored = await tryPassword(anonymous, name, password ?? randomUUID());
     if (stored === (password === undefined ? 'none' : 'same')) continue;
     const at = `users.${escapeText(name)}`;
-    if (stored === 'other' && password !== undefined) passwords.set(name, 'set');
+    if (isSilent(user)) problems.push(silenceProblem(name, 'has'));
+    else if (stored === 'other' && password !== undefined) passwords.set(name, 'set');
     else if (name === ROOT)
       problems.push(
         `${at}.passwordFile: root was created without a password, and cannot get one while authentication is enabled`,
-      );
-    else if (!prunes)
-      problems.push(
-        `${at}.passwordFile: this user was created without a password, and cannot get one; delete the user first, or add --prune`,
       );
     else if (name === caller)
       problems.push(
@@ -94,24 +89,15 @@ async function planByLogin(
 }
 
 function planWithoutLogin(
-  { passwords, warnings }: PasswordPlan,
+  { passwords, problems }: PasswordPlan,
   users: ReadonlyMap<string, User>,
-  state: ClusterState,
-  { prunes, isInitial }: PasswordOptions,
+  { isInitial }: PasswordOptions,
 ): void {
-  for (const [name, { roles, password }] of users) {
-    if (name === ROOT) passwords.set(name, 'recreate');
-    else if (isInitial) {
+  for (const [name, user] of users) {
+    if (isInitial && name !== ROOT) {
       // The user comes from this file, possibly from a concurrent run that a deletion would disturb.
-      if (password !== undefined) passwords.set(name, 'set');
-    } else if (prunes || state.users.get(name)?.roles.every((role) => roles.includes(role))) {
-      passwords.set(name, 'recreate');
-    } else {
-      // An interruption after the deletion would lose the roles that the file omits.
-      passwords.set(name, 'set');
-      warnings.push(
-        `the command will fail if user ${escapeText(name)} was created without a password; to avoid that, list all of its roles`,
-      );
-    }
+      if (user.password !== undefined) passwords.set(name, 'set');
+    } else if (isSilent(user)) problems.push(silenceProblem(name, 'may have'));
+    else passwords.set(name, 'recreate');
   }
 }

@@ -55,11 +55,16 @@ export function planChanges(
     roles.set(ROOT, []);
   const ofRoles = [...roles].flatMap(([name, all]) => planRole(name, all, state.roles.get(name)));
   const ofUsers = planUsers(users, state, options);
-  const omitted = findOmitted(wanted, state, passwords);
+  const omitted = findOmitted(wanted, state);
   const pruned = prunes ? omitted : { users: [], steps: [], quotas: [] };
   const remaining = new Map(state.users);
   for (const name of pruned.users) remaining.delete(name);
-  const all = [...pruned.steps, ...ofRoles, ...ofUsers.steps];
+  const all = [
+    ...planRevocations(wanted, state, passwords),
+    ...pruned.steps,
+    ...ofRoles,
+    ...ofUsers.steps,
+  ];
   const revocationsFirst = [...all.filter((step) => !isGrant(step)), ...all.filter(isGrant)];
   const { steps, interruptions } = state.authentication
     ? orderSteps(revocationsFirst, { roles: state.roles, users: remaining })
@@ -152,7 +157,7 @@ function planRole(
 function planUsers(
   users: ReadonlyMap<string, User>,
   state: ClusterState,
-  { prunes, passwords, caller }: PlanOptions,
+  { passwords, caller }: PlanOptions,
 ): { steps: AccessStep[]; additions: Change[]; ownPassword: Change[] } {
   const [steps, additions, ownPassword] = [[] as AccessStep[], [] as Change[], [] as Change[]];
   for (const [name, { roles, password }] of users) {
@@ -164,8 +169,7 @@ function planUsers(
       const text = `- user ${escapeText(name)}, to create it again ${password ? 'with its' : 'without a'} password`;
       const changes = [change(text, AuthService.userDelete, { name }), addUser(name, password)];
       const after: AccessStep = { type: 'recreate-user', user: name, changes };
-      const granted = [...new Set([...roles, ...(prunes ? [] : held)])];
-      steps.push(after, ...granted.map((role) => ({ ...grantRole(name, role), after })));
+      steps.push(after, ...roles.map((role) => ({ ...grantRole(name, role), after })));
     } else
       steps.push(...roles.flatMap((role) => (held.includes(role) ? [] : grantRole(name, role))));
     if (action !== 'set') continue;
@@ -198,32 +202,40 @@ function revokeRole(user: string, role: string): AccessStep {
   return { type: 'revoke-role', user, role, changes };
 }
 
+/** Takes from the declared users and roles whatever the file does not give them. */
+function planRevocations(
+  { users, roles }: Declaration,
+  state: ClusterState,
+  passwords: PlanOptions['passwords'],
+): AccessStep[] {
+  const ofUsers = [...(users ?? [])].flatMap(([name, user]) => {
+    const held = passwords.get(name) === 'recreate' ? [] : (state.users.get(name)?.roles ?? []);
+    return held.filter((role) => !user.roles.includes(role)).map((role) => revokeRole(name, role));
+  });
+  const ofRoles = [...(roles ?? [])].flatMap(([role, kept]) => {
+    const ranges = new Set(kept.map(rangeId));
+    return (state.roles.get(role) ?? [])
+      .filter((one) => !ranges.has(rangeId(one)))
+      .map((one) => roleStep('revoke', role, [one], revoke(role, one)));
+  });
+  return [...ofUsers, ...ofRoles];
+}
+
 /** Finds what `--prune` deletes. */
 function findOmitted(
   wanted: Declaration,
   state: ClusterState,
-  passwords: PlanOptions['passwords'],
 ): { users: string[]; steps: AccessStep[]; quotas: Change[] } {
   const { users, roles } = wanted;
-  const ofUsers = [...state.users].flatMap(([name, user]) => {
-    const kept = users?.get(name)?.roles;
-    if (kept === undefined || passwords.get(name) === 'recreate') return [];
-    return user.roles.filter((role) => !kept.includes(role)).map((role) => revokeRole(name, role));
-  });
-  const ofRoles = [...(roles ? state.roles : [])].flatMap(([role, all]) => {
-    const kept = roles?.get(role);
-    if (kept === undefined) {
+  const steps = [...state.roles]
+    .filter(([role]) => role !== ROOT && roles?.has(role) === false)
+    .map(([role, all]) => {
       const deletion = change(`- role ${escapeText(role)}`, AuthService.roleDelete, { role });
-      return role === ROOT ? [] : roleStep('revoke', role, all, deletion);
-    }
-    const ranges = new Set(kept.map(rangeId));
-    return all
-      .filter((one) => !ranges.has(rangeId(one)))
-      .map((one) => roleStep('revoke', role, [one], revoke(role, one)));
-  });
+      return roleStep('revoke', role, all, deletion);
+    });
   return {
     users: [...state.users.keys()].filter((name) => name !== ROOT && users?.has(name) === false),
-    steps: [...ofUsers, ...ofRoles],
+    steps,
     quotas: pruneQuotas(wanted, state),
   };
 }

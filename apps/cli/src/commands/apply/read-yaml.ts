@@ -5,12 +5,7 @@
  * A mapping becomes a `Map`. Every scalar is text or bytes, so that `1.10` stays `1.10`, with two exceptions:
  * a value that is left blank is `null`, and a value that is written as `null` or `~` is `undefined`.
  */
-import {
-  ODD_SEPARATORS_MAX,
-  describeOddSeparator,
-  describeOddSpace,
-  escapeText,
-} from '@conclave/base';
+import { escapeText } from '@conclave/base';
 import {
   type CST,
   Composer,
@@ -34,7 +29,7 @@ const EXPANDED_SIZE_MAX = 4 * FILE_BYTES_MAX;
 const NODE_SIZE = 64;
 
 /** Throws an error whose message is meant for the user. */
-export function readYaml(text: string): { root: unknown; warnings: string[] } {
+export function readYaml(text: string): unknown {
   const lines = new LineCounter();
   const composer = new Composer({ schema: 'failsafe', customTags: ['binary'], uniqueKeys: false });
   // The library has no option to limit its errors, and a stack trace for each token would exhaust the heap.
@@ -47,18 +42,10 @@ export function readYaml(text: string): { root: unknown; warnings: string[] } {
     Error.stackTraceLimit = stackTraceLimit;
   }
   const [problem] = [...(document?.errors ?? []), ...(document?.warnings ?? [])];
-  if (problem !== undefined) {
-    const cause = describeOddSpace(text, ...problem.pos);
-    throw errorAt(
-      lines,
-      problem.pos[0],
-      cause === null ? problem.message : `${problem.message}; ${cause}`,
-    );
-  }
+  if (problem !== undefined) throw errorAt(lines, problem.pos[0], problem.message);
   if (second !== undefined)
     throw new Error('the file must contain one YAML document; remove the --- between its sections');
-  const converter = new NodeConverter(text, lines);
-  return { root: converter.value(document?.contents ?? null), warnings: converter.warnings };
+  return new NodeConverter(lines).value(document?.contents ?? null);
 }
 
 function errorAt(lines: LineCounter, offset: number, problem: string): Error {
@@ -88,14 +75,11 @@ function plainText(node: ParsedNode | null): string | null {
 }
 
 class NodeConverter {
-  readonly warnings: string[] = [];
-  readonly #text: string;
   readonly #lines: LineCounter;
   readonly #anchors = new Map<string, { value: unknown; size: number }>();
   #size = 0;
 
-  constructor(text: string, lines: LineCounter) {
-    this.#text = text;
+  constructor(lines: LineCounter) {
     this.#lines = lines;
   }
 
@@ -120,9 +104,6 @@ class NodeConverter {
       return value;
     }
     this.#size += node.source.length;
-    const warning =
-      this.warnings.length < ODD_SEPARATORS_MAX && describeOddSeparator(this.#text, node);
-    if (warning) this.warnings.push(`Warning: ${warning}`);
     const text = plainText(node);
     if (text === '') return null;
     return /^(~|null|Null|NULL)$/.test(text ?? '') ? undefined : node.value;

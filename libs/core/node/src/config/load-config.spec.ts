@@ -36,51 +36,10 @@ test('a config file overrides all flags and environment variables', () => {
   });
 });
 
-test('a non-breaking space is named if it breaks the syntax, and is accepted in a value', () => {
-  expect(loadError('name:\u00a0a\nmax-txn-ops: 5\n')).toContain(
-    'line 1, column 6 has a non-breaking space',
-  );
-  expect(run('name: a\u00a0b\n')).toMatchObject({ config: { name: 'a\u00a0b' }, warnings: [] });
-});
-
-test.each([
-  { line: '\u00a0data-dir: a', column: 1 },
-  { line: 'data-dir\u00a0: a', column: 9 },
-  { line: 'data-dir: \u00a0a', column: 11 },
-])('a non-breaking space beside a key or value causes a warning ($column)', ({ line, column }) => {
-  expect(run(`name: a\n${line}\n`).warnings).toContainEqual(
-    expect.stringContaining(`line 2, column ${column} has a non-breaking space`),
-  );
-});
-
-test.each([
-  { text: 'name:\u00a0a', error: 'must contain a mapping', at: 'line 1, column 6' },
-  { text: 'client-cert-auth: true\u00a0', error: 'parse error', at: 'line 1, column 23' },
-  {
-    text: 'listen-client-urls: https://localhost:1\nclient-transport-security:\n\u00a0auto-tls: true',
-    error: 'must be provided',
-    at: 'line 3, column 1',
-  },
-])('the error "$error" names a non-breaking space that causes it', ({ text, error, at }) => {
-  const message = loadError(text);
-  expect(message).toContain(error);
-  expect(message).toContain(`warning: config file: ${at} has a non-breaking space`);
-  expect(message).not.toContain('using the defaults');
-});
-
-test.each(['max-txn-ops: many', 'initial-cluster: other=http://localhost:1'])(
-  'the error for "%s" omits an unknown key, which may contain a password',
-  (line) => {
-    const message = loadError(`{ discovery-password:\u00a0secret, ${line} }`);
-    expect(message).toContain('line 1, column 22 has a non-breaking space');
-    expect(message).not.toContain('secret');
-  },
-);
-
-test('a config file has at most 10 warnings about spaces', () => {
-  const lines = Array.from({ length: 11 }, (_, i) => `key-${i}: a\u00a0\n`);
-  const { warnings } = run(lines.join(''));
-  expect(warnings.filter((warning) => warning.includes('non-breaking'))).toHaveLength(10);
+test('an invisible character in a value is named', () => {
+  expect(run('data-dir: \u00a0a\nname: a b\n').warnings).toEqual([
+    'config file: data-dir has the invisible character U+00A0',
+  ]);
 });
 
 test.each(['help', 'help-all', 'version'])('--%s applies with a config file too', (what) => {

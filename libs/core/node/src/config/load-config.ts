@@ -22,13 +22,8 @@ import {
   showRequest,
   withLogFormat,
 } from '@conclave/process';
-import {
-  ODD_SEPARATORS_MAX,
-  describeOddSeparator,
-  describeOddSpace,
-  fileText,
-} from '@conclave/base';
-import { isMap, isScalar, parseAllDocuments, visit } from 'yaml';
+import { fileText, invisibleCharacterIn } from '@conclave/base';
+import { isMap, isScalar, parseAllDocuments } from 'yaml';
 import {
   ALIASES,
   COMMON_FLAGS,
@@ -48,9 +43,6 @@ export interface OptionalConfig<Added> {
   /** Reads those flags, and validates the values in `config` that only a feature can interpret. */
   read(config: NodeConfig, settings: Settings, errors: string[]): Added;
 }
-
-/** `oddSpaces` are the warnings that may explain a later error. They contain no text from the file. */
-type NodeSettings = SettingsResult & { readonly oddSpaces?: readonly string[] };
 
 const SEE_HELP = "See 'conclave-node --help'.";
 
@@ -82,7 +74,7 @@ export function readNodeSettings(
   args: readonly string[],
   environment: Environment,
   optional: readonly FlagGroup[],
-): NodeSettings {
+): SettingsResult {
   const file = configFilePath(args, environment);
   const table = { ...FLAG_TABLE, flags: flagGroups(optional).flatMap(([, group]) => group) };
   return file === null
@@ -104,13 +96,13 @@ function flagName(arg: string): string[] {
 }
 
 /** Unlike other flags, this one applies with a file too, because ignoring it would start the member. */
-function withDryRun(result: NodeSettings, args: readonly string[]): NodeSettings {
+function withDryRun(result: SettingsResult, args: readonly string[]): SettingsResult {
   const isSet = args.some((arg) => /^--?dry-run(=(true|t|1))?$/i.test(arg));
   if (result.type !== 'read' || !isSet) return result;
   return { ...result, settings: new Map([...result.settings, ['dry-run', 'true']]) };
 }
 
-function readFile(file: string, table: ServerFlagTable): NodeSettings {
+function readFile(file: string, table: ServerFlagTable): SettingsResult {
   try {
     return parseConfigFile(readFileSync(file), table);
   } catch (error) {
@@ -119,7 +111,7 @@ function readFile(file: string, table: ServerFlagTable): NodeSettings {
   }
 }
 
-function finish<Added>(parsed: NodeSettings, optional: OptionalConfig<Added>): LoadResult<Added> {
+function finish<Added>(parsed: SettingsResult, optional: OptionalConfig<Added>): LoadResult<Added> {
   if (parsed.type === 'show') return parsed;
   if (parsed.type === 'error') {
     // etcd prints its usage here, about 300 lines in which the error is hard to find.
@@ -131,11 +123,7 @@ function finish<Added>(parsed: NodeSettings, optional: OptionalConfig<Added>): L
   const config = Object.freeze({ ...own, ...optional.read(own, parsed.settings, problems.errors) });
   if (problems.errors.length === 0) return { type: 'run', config, warnings: problems.warnings };
   const errors = problems.errors.map((error) => `error verifying flags, ${error}`);
-  return configError(`${withWarnings(errors, parsed.oddSpaces)}\n${SEE_HELP}`, 1);
-}
-
-function withWarnings(errors: readonly string[], warnings: readonly string[] = []): string {
-  return [...errors, ...warnings.map((warning) => `warning: ${warning}`)].join('\n');
+  return configError(`${errors.join('\n')}\n${SEE_HELP}`, 1);
 }
 
 const CONFIG_FILE = defineFlags([
@@ -215,17 +203,14 @@ type Mapping = Readonly<Record<string, unknown>>;
 export function parseConfigFile(
   bytes: Uint8Array,
   table: ServerFlagTable = FLAG_TABLE,
-): NodeSettings {
+): SettingsResult {
   const file = fileText(bytes);
   if (!file.ok) return fail(`cannot read the config file: ${file.reason}`);
   const warnings: string[] = [];
-  const oddSpaces: string[] = [];
-  const document = parseYaml(file.text, warnings, oddSpaces);
+  const document = parseYaml(file.text, warnings);
   if (typeof document === 'string') return fail(`cannot parse the config file: ${document}`);
-  if (document === null) {
-    const error = 'the config file must contain a mapping of flag names to values';
-    return fail(withWarnings([error], oddSpaces));
-  }
+  if (document === null)
+    return fail('the config file must contain a mapping of flag names to values');
   const settings = new Map<string, string>();
   const errors: string[] = [];
   for (const [key, value] of flattenSections(document)) {
@@ -234,6 +219,8 @@ export function parseConfigFile(
     if (flag !== undefined) {
       const problem = readValue(settings, flag, value);
       if (problem !== null) errors.push(`config file: ${key}: ${problem}`);
+      const invisible = typeof value === 'string' && invisibleCharacterIn(value);
+      if (invisible) warnings.push(`config file: ${key} has the invisible character ${invisible}`);
     } else if (isSection(key)) {
       if (value !== null) errors.push(`config file: ${key} must be a mapping`);
     } else if (OBSOLETE.has(name)) {
@@ -246,13 +233,10 @@ export function parseConfigFile(
     }
   }
   if (errors.length > 0)
-    return withLogFormat(
-      configError(withWarnings(errors, oddSpaces), 1),
-      settings.get('log-format'),
-    );
+    return withLogFormat(configError(errors.join('\n'), 1), settings.get('log-format'));
   if (settings.size === 0) warnings.push('config file: no settings found; using the defaults');
   defaultAdvertiseClientUrls(settings, warnings);
-  return { type: 'read', settings, warnings: [...oddSpaces, ...warnings], oddSpaces };
+  return { type: 'read', settings, warnings };
 }
 
 /**
@@ -275,16 +259,12 @@ function fail(text: string): SettingsResult {
  * Parses only the first document, as etcd does. Returns an error message for invalid YAML, or null
  * if the document is not a mapping.
  */
-function parseYaml(text: string, warnings: string[], oddSpaces: string[]): Mapping | string | null {
+function parseYaml(text: string, warnings: string[]): Mapping | string | null {
   const documents = parseAllDocuments(text, { merge: true, uniqueKeys: false });
   const first = documents[0];
   if (first === undefined) return {};
   const problem = first.errors[0];
-  if (problem !== undefined) {
-    const message = (problem.message.split('\n')[0] as string).replace(/:$/, '');
-    const cause = describeOddSpace(text, ...problem.pos);
-    return cause === null ? message : `${message}; ${cause}`;
-  }
+  if (problem !== undefined) return (problem.message.split('\n')[0] as string).replace(/:$/, '');
   if (documents.length > 1) {
     warnings.push('config file: ignoring all YAML documents after the first');
   }
@@ -293,12 +273,6 @@ function parseYaml(text: string, warnings: string[], oddSpaces: string[]): Mappi
       `config file: ${key} is set more than once; only the last value is used, so merge them`,
     );
   }
-  visit(first, {
-    Scalar(_, node) {
-      const cause = oddSpaces.length < ODD_SEPARATORS_MAX && describeOddSeparator(text, node);
-      if (cause) oddSpaces.push(`config file: ${cause}`);
-    },
-  });
   try {
     const value: unknown = first.toJS() ?? {};
     return isMapping(value) ? value : null;

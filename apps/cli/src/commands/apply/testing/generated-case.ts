@@ -105,7 +105,9 @@ export function generateStore(random: Random): Model {
 
 export function generateFile(random: Random): Partial<Model> {
   const { authentication, roles, users, quotas, keys } = generate(random, RANGES, 3);
-  for (const user of Object.values(users)) user.keepsPassword = random.chance(0.2);
+  for (const user of Object.values(users))
+    if (random.chance(0.9)) user.keepsPassword = random.chance(0.3);
+  delete users['root']?.keepsPassword;
   if (random.chance(0.15)) roles['root'] = [{ key: 'b', end: '', type: 0 }];
   const sections = some(random, Object.entries({ roles, users, quotas, keys }), 0.9);
   return { ...Object.fromEntries(sections), ...(authentication && { authentication }) };
@@ -128,7 +130,7 @@ export function textOf({ roles, users, ...rest }: Partial<Model>): string {
       recordOf(Object.keys(users), (name) => ({
         roles: users[name]!.roles,
         passwordFile: users[name]!.password ?? undefined,
-        keepPassword: users[name]!.keepsPassword || undefined,
+        keepPassword: users[name]!.keepsPassword,
       })),
   });
 }
@@ -146,19 +148,13 @@ export function expectedStore(store: Model, file: Partial<Model>, prunes: boolea
     ),
   });
   const authentication = store.authentication || file.authentication === true;
-  const roles = merge(store.roles, file.roles, (old, given) => [
-    ...old.filter((a) => !given.some((b) => a.key === b.key && a.end === b.end)),
-    ...given,
-  ]);
-  const users = merge(store.users, file.users, (a, b) => ({
-    ...b,
-    roles: [...a.roles, ...b.roles],
-  }));
+  const roles = merge(store.roles, file.roles, (_, given) => given);
+  const users = merge(store.users, file.users, (_, given) => given);
   for (const [name, given] of Object.entries(file.users ?? {})) {
-    const keeps = !prunes || given.keepsPassword || name === 'root';
+    const kept = given.keepsPassword === false ? null : (store.users[name]?.password ?? null);
     users[name] = {
-      roles: name === 'root' ? ['root'] : users[name]!.roles,
-      password: given.password ?? (keeps ? (store.users[name]?.password ?? null) : null),
+      roles: name === 'root' ? ['root'] : given.roles,
+      password: given.password ?? kept,
     };
   }
   if (store.users['root']) users['root'] ??= store.users['root'];
