@@ -180,7 +180,7 @@ test('an exported state is read as the same state', () => {
     authentication: true,
     roles: new Map([
       ['true', permissions],
-      ['\u00a0', []],
+      ['\u00a0', permissions],
     ]),
     users: new Map([
       ['é', { roles: ['true'] }],
