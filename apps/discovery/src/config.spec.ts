@@ -57,7 +57,7 @@ test.each([
   [
     ['--initial-tokens', 'short=3'],
     1,
-    '--initial-tokens: invalid entry short=3; the token must have 8 to 64',
+    '--initial-tokens: entry 1 is invalid; the token must have 8 to 64',
   ],
 ])('rejects %j with an exit code and a message', (args, exitCode, text) => {
   const loaded = loadConfig(args, {});
@@ -78,4 +78,25 @@ test('--version and --help ignore later arguments, and the help lists every flag
 test('--help-all groups the flags', () => {
   expect(usage('help-all')).toContain("\n\nLimits:\n  --max-tokens '");
   expect(usage('help-all')).toContain("\n\nSecurity:\n  --cert-file '");
+});
+
+test.each(DISCOVERY_FLAGS.filter((flag) => flag.security))(
+  "--$name is refused under a member's name except in Compose, or misspelled",
+  ({ name }) => {
+    const variable = name.toUpperCase().replaceAll('-', '_');
+    const own = `CONCLAVE_DISCOVERY_${variable}`;
+    for (const wrong of [`CONCLAVE_${variable}`, `ETCD_${variable}`, `${own}S`]) {
+      expect(() => config([], { [wrong]: 'true' })).toThrow(`set ${own} `);
+    }
+    expect(loadConfig([], { [`CONCLAVE_${variable}`]: 'true', HEALTH_PORT: '1' }).type).toBe('run');
+  },
+);
+
+test('no error has the password of a URL, or a token', () => {
+  const args = DISCOVERY_FLAGS.map(({ name }) => `--${name}=x://user:hunter2,hunter2@host`);
+  const errors = [...args, '--initial-tokens=hunter2-token=0'].flatMap((arg) => {
+    const loaded = loadConfig([arg], {});
+    return loaded.type === 'error' ? loaded.text : [];
+  });
+  expect(errors.filter((text) => text.includes('hunter2'))).toEqual([]);
 });

@@ -10,8 +10,8 @@ import {
   type HelpLevel,
   type LogConfig,
   type ServiceDefinition,
+  dialTlsErrors,
   httpUrlErrors,
-  isHttpUrl,
   listenUrlErrors,
   loadServiceConfig,
   readClientTls,
@@ -127,10 +127,10 @@ function validate(config: DiscoveryConfig): string[] {
     if (listenClientUrls.includes(url))
       errors.push(`--backend: ${url} is this service's own listen URL`);
   }
-  for (const [token, size] of config.initialTokens) {
+  for (const [i, [token, size]] of [...config.initialTokens].entries()) {
     if (!isToken(token) || size < 1 || size > config.membersMax) {
       errors.push(
-        `--initial-tokens: invalid entry ${token}=${size}; the token must have 8 to 64 letters, digits, ` +
+        `--initial-tokens: entry ${i + 1} is invalid; the token must have 8 to 64 letters, digits, ` +
           `hyphens or underscores, and the size must be between 1 and ${config.membersMax}`,
       );
     }
@@ -145,18 +145,11 @@ function validate(config: DiscoveryConfig): string[] {
   if (config.backendUser !== '' && !/^[^:]+:./.test(config.backendUser)) {
     errors.push('--backend-user must have the form name:password');
   }
-  const { caFile, certFile, keyFile } = config.backendFiles;
+  const { certFile, keyFile } = config.backendFiles;
   if ((certFile === '') !== (keyFile === '')) {
     errors.push('both --backend-cert and --backend-key must be set');
   }
-  const isPlain =
-    backend.length === 0 ||
-    backend.some((url) => isHttpUrl(url) && new URL(url).protocol === 'http:');
-  if (isPlain && (caFile !== '' || certFile !== '')) {
-    errors.push(
-      '--backend-cacert, --backend-cert and --backend-key require https URLs in --backend',
-    );
-  }
+  errors.push(...dialTlsErrors(config.backendFiles, 'backend-', 'backend', backend));
   const { tokenTtlMs, waitMs } = config;
   if (tokenTtlMs !== 0 && tokenTtlMs < 1_000) errors.push('--token-ttl must be 0 or at least 1s');
   if (waitMs < 1_000) errors.push('--wait-timeout must be at least 1s');

@@ -5,6 +5,7 @@ import {
   CLIENT_TLS_FLAGS,
   type CommonFlags,
   defineFlags,
+  defineSecurityFlags,
   logFlags,
 } from '@conclave/process';
 
@@ -69,7 +70,13 @@ export const DISCOVERY_GROUPS = [
       ],
       ['backend-prefix', 'string', '/_etcd/registry', 'Key prefix of the registry in the backend.'],
       ['backend-user', 'string', '', 'Credentials for the backend as name:password.'],
-      ['backend-cacert', 'string', '', 'Path to the CA bundle used to verify the backend.'],
+      [
+        'backend-cacert',
+        'string',
+        '',
+        'Path to the CA bundle used to verify the backend.',
+        { security: true },
+      ],
       ['backend-cert', 'string', '', 'Path to the client certificate for the backend.'],
       ['backend-key', 'string', '', 'Path to the private key for --backend-cert.'],
     ]),
@@ -128,7 +135,7 @@ export const DISCOVERY_GROUPS = [
       ],
     ]),
   ],
-  ['Security', defineFlags([...CLIENT_TLS_FLAGS, ...CIPHER_FLAGS])],
+  ['Security', defineSecurityFlags([...CLIENT_TLS_FLAGS, ...CIPHER_FLAGS])],
   [
     'Monitoring and logging',
     defineFlags([

@@ -185,3 +185,55 @@ test('--help-all groups the flags', () => {
   expect(usage('help-all')).toContain("\n\nFinding the members:\n  --endpoints '");
   expect(usage('help-all')).toContain("\n\nSecurity:\n  --cert-file '");
 });
+
+function refusal(env: Record<string, string>, args: string[] = []): string {
+  const loaded = loadConfig(args, env);
+  return loaded.type === 'error' ? loaded.text : 'starts';
+}
+
+test.each(GATEWAY_FLAGS.filter((flag) => flag.security))(
+  "--$name is refused under a member's name, or misspelled",
+  ({ name, type }) => {
+    const variable = name.toUpperCase().replaceAll('-', '_');
+    const [on, off] = type === 'bool' ? ['true', 'false'] : ['value', ''];
+    const own = `CONCLAVE_GATEWAY_${variable}`;
+    for (const wrong of [`CONCLAVE_${variable}`, `ETCD_${variable}`, `${own}S`]) {
+      expect(refusal({ [wrong]: on })).toContain(`set ${own} `);
+    }
+    expect(refusal({ [`CONCLAVE_${variable}`]: on, [own]: off })).toBe('starts');
+  },
+);
+
+test('a setting that only members have is refused under the prefix of the gateway', () => {
+  expect(refusal({ CONCLAVE_GATEWAY_ROOT_PASSWORD_FILE: 'a' })).toContain('on the members');
+  expect(refusal({ CONCLAVE_ROOT_PASSWORD_FILE: 'a', CONCLAVE_GATEWAY_PORT: 'tcp://a:1' })).toBe(
+    'starts',
+  );
+});
+
+test.each(['HEALTH_URL', 'HEALTH_PORT'])(
+  "with %s, as in Compose, the members' variables are theirs unless they restrict clients",
+  (marker) => {
+    const env = { [marker]: '1', CONCLAVE_TLS_MIN_VERSION: 'TLS1.3', ETCD_ACCESS_LOG_OUTPUT: 'a' };
+    expect(refusal(env)).toBe('starts');
+    expect(refusal({ ...env, CONCLAVE_CLIENT_CERT_ALLOWED_HOSTNAME: 'a' })).toContain(
+      "a member's variable",
+    );
+  },
+);
+
+test('TLS files for the members or for discovery require an https URL', () => {
+  const peers = '--peer-trusted-ca-file=ca';
+  expect(refusal({}, [peers])).toContain('--endpoints has no https URL');
+  expect(refusal({}, [peers, '--endpoints=http://a:1,https://a:1'])).toBe('starts');
+  const v3 = ['--discovery-token=t', '--discovery-cacert=ca'];
+  expect(refusal({}, [...v3, '--discovery-endpoints=http://d:1'])).toContain('require https URLs');
+  expect(refusal({}, [...v3, '--discovery-endpoints=https://d:1'])).toBe('starts');
+});
+
+test('no error has the password of a URL', () => {
+  const errors = GATEWAY_FLAGS.map(({ name }) =>
+    refusal({}, [`--${name}=x://user:hunter2,hunter2@host`]),
+  );
+  expect(errors.filter((text) => text.includes('hunter2'))).toEqual([]);
+});

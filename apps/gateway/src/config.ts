@@ -15,6 +15,7 @@ import {
   type LogConfig,
   type MemoryLimit,
   type ServiceDefinition,
+  dialTlsErrors,
   discoveryUrlErrors,
   gatewayBudget,
   httpUrlErrors,
@@ -59,6 +60,8 @@ export interface GatewayConfig extends EndpointConfig, LogConfig {
   /** The flags that are set, and that override the members' values. */
   readonly givenSettings: Partial<MemberSettings>;
   readonly shutdownGraceMs: number;
+  /** Validate the settings and exit. */
+  readonly dryRun: boolean;
   readonly memoryLimit: MemoryLimit;
   readonly memory: GatewayBudget;
   /** Null if the change feed is disabled. */
@@ -122,6 +125,8 @@ function build(read: FlagReader<GatewayFlag>, problems: ConfigProblems): Gateway
     peerTls: readTlsFiles(read, 'peer-', errors, isAnyServer ? NO_CERTIFICATE : null),
     peerTlsAnyServer: isAnyServer,
     ...readLogConfig(read, errors),
+    ...(read.bool('dry-run') && { logOutputs: ['stderr'] }),
+    dryRun: read.bool('dry-run'),
     feed: feedOptions(read, errors),
     accessLog: accessLogOptions(read, read.list('log-outputs'), errors),
   };
@@ -137,6 +142,15 @@ function validate(config: GatewayConfig): string[] {
     errors.push('--endpoints must list at least one member');
   }
   errors.push(...discoveryErrors(config.discovery));
+  const hasPeerFiles = Boolean(config.peerTls?.certFile || config.peerTls?.trustedCaFile);
+  const mayUseTls =
+    usesDiscovery(config.discovery) || endpoints.some((url) => /^(https|unixs):/i.test(url));
+  if (hasPeerFiles && !mayUseTls) {
+    errors.push(
+      '--endpoints has no https URL, so the gateway would connect to the members without TLS despite ' +
+        'its --peer-* files; add the https peer URLs of the members, or remove those flags',
+    );
+  }
   if (listenClientUrls.length === 0) errors.push('--listen-client-urls must list at least one URL');
   for (const url of endpoints) {
     const target = dialTarget(url, '/link');
@@ -191,6 +205,9 @@ function discoveryErrors(flags: DiscoveryFlags): string[] {
   if (flags.url !== '') errors.push(...discoveryUrlErrors(flags.url));
   if (flags.proxy !== '') errors.push(...httpUrlErrors('discovery-proxy', [flags.proxy]));
   errors.push(...httpUrlErrors('discovery-endpoints', flags.endpoints));
+  if (usesDiscovery(flags)) {
+    errors.push(...dialTlsErrors(flags, 'discovery-', 'discovery-endpoints', flags.endpoints));
+  }
   return errors;
 }
 

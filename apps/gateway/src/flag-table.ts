@@ -15,8 +15,10 @@ import {
   LINK_TLS_FLAGS,
   MEMORY_LIMIT_FLAG,
   METRICS_FLAG,
+  NOT_PROTECTIVE,
   ORIGIN_FLAGS,
   defineFlags,
+  defineSecurityFlags,
   logFlags,
 } from '@conclave/process';
 
@@ -68,6 +70,12 @@ export const GATEWAY_GROUPS = [
         'Time that in-flight requests have to complete after SIGTERM.',
       ],
       MEMORY_LIMIT_FLAG,
+      [
+        'dry-run',
+        'bool',
+        false,
+        'Validate the settings and the TLS files, and exit without listening or connecting.',
+      ],
     ]),
   ],
   [
@@ -107,6 +115,7 @@ export const GATEWAY_GROUPS = [
         'string',
         '',
         'V3 discovery: path to the CA bundle used to verify the server.',
+        { security: true },
       ],
       ['discovery-cert', 'string', '', 'V3 discovery: path to the client certificate.'],
       ['discovery-key', 'string', '', 'V3 discovery: path to the client private key.'],
@@ -114,7 +123,7 @@ export const GATEWAY_GROUPS = [
   ],
   [
     'Security',
-    defineFlags([
+    defineSecurityFlags([
       ...CLIENT_TLS_FLAGS,
       ...LINK_TLS_FLAGS,
       ...CIPHER_FLAGS,
@@ -124,6 +133,7 @@ export const GATEWAY_GROUPS = [
         false,
         'Skip verification of member certificates (insecure). Required if the members use ' +
           '--peer-auto-tls.',
+        NOT_PROTECTIVE,
       ],
       ...ORIGIN_FLAGS,
     ]),

@@ -49,10 +49,29 @@ test('a member that release 0.5.0 created with the password keeps using it', () 
   expect(load(PASSWORD).rootPassword).toBe('example');
 });
 
-test('an existing member keeps its directory and its access, and warns', () => {
+test('an existing member keeps its directory, and serves only if authentication is already on', () => {
   create('data/member/identity');
-  const warnings = expect.stringMatching(/not in the volume.*ETCD_ROOT_PASSWORD has no effect/);
+  const warnings = expect.stringContaining('not in the volume');
   expect(load(PASSWORD)).toEqual({ dataDir: '/data', rootPassword: null, warnings });
+  const refusal = (env: Record<string, string>) =>
+    configOf({ ETCD_DATA_DIR: `${root}/data`, ...env }).config.authenticationRefusal;
+  expect(refusal(PASSWORD)).toContain('set ETCD_ROOT_PASSWORD_FILE');
+  expect(refusal({ ALLOW_NONE_AUTHENTICATION: 'no' })).toContain('set ETCD_ROOT_PASSWORD_FILE');
+  expect(refusal({ ALLOW_NONE_AUTHENTICATION: 'yes' })).toBeNull();
+  expect(refusal({ ...PASSWORD, ETCD_ROOT_PASSWORD_FILE: 'file' })).toBeNull();
+});
+
+test('a new member needs a password if ALLOW_NONE_AUTHENTICATION is off', () => {
+  const env = { ALLOW_NONE_AUTHENTICATION: 'no' };
+  expect(() => load(env)).toThrow('ALLOW_NONE_AUTHENTICATION forbids');
+  expect(load({ ...env, ...PASSWORD }).rootPassword).toBe('example');
+});
+
+test('a dry run reports a refusal, and marks no directory', () => {
+  const env = { ...PASSWORD, ETCD_DRY_RUN: 'true' };
+  expect(() => load({ ...env, ETCD_INITIAL_CLUSTER_STATE: 'existing' })).toThrow('could lock out');
+  load(env);
+  expect(fs.existsSync(path.join(root, 'bitnami'))).toBe(false);
 });
 
 test('a member that joins a cluster refuses the password', () => {
@@ -64,7 +83,8 @@ test('a member that joins a cluster refuses the password', () => {
 test('a chosen directory is kept, and nothing changes outside the image', () => {
   expect(load({ IMAGE_DATA_DIR: '' }).dataDir).toBe('/data');
   fs.rmSync(path.join(root, 'opt'), { recursive: true });
-  expect(load(PASSWORD)).toMatchObject({ dataDir: '/data', rootPassword: null });
+  expect(load().dataDir).toBe('/data');
+  expect(() => load(PASSWORD)).toThrow('set ETCD_ROOT_PASSWORD_FILE instead');
 });
 
 test('with a chosen directory, only a new member listens on all addresses', () => {

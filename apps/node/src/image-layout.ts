@@ -3,8 +3,8 @@
  * Bitnami's has its data in /bitnami/etcd/data, listens on all addresses, and enables authentication for
  * `ETCD_ROOT_PASSWORD`.
  *
- * Invariant: a member that was created without these rules keeps its directory and its access, and logs a
- * warning.
+ * Invariant: a member that was created without these rules keeps its directory, and logs a warning. They
+ * never enable authentication there; it exits if a variable asks for authentication that is off.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -62,7 +62,9 @@ export function loadInImage<Config extends NodeConfig>(
   }
   const result = isForEtcd || isForBitnami ? load(env) : plain;
   if (result.type !== 'run') return result;
-  return withPassword({ ...result, warnings: [...result.warnings, ...start.warnings] }, password);
+  const started = { ...result, warnings: [...result.warnings, ...start.warnings] };
+  if (result.config.rootPasswordFile !== '') return started;
+  return password === '' ? withoutPassword(started, env) : withPassword(started, password);
 }
 
 function isSet({ args, env }: Start, flag: string): boolean {
@@ -149,26 +151,43 @@ function outsideVolume(dataDir: string, volume: string): string {
   );
 }
 
+type Loaded<Config> = Extract<ConfigResult<Config>, { type: 'run' }>;
+
+const USE_PASSWORD_FILE =
+  'to enable authentication, put the password in a file, and set ETCD_ROOT_PASSWORD_FILE';
+
+/** Bitnami's image does not start without a password unless this variable is true. */
+function withoutPassword<Config extends NodeConfig>(
+  result: Loaded<Config>,
+  env: Environment,
+): ConfigResult<Config> {
+  const { config } = result;
+  const isForbidden = /^(no|false|0)$/i.test(env['ALLOW_NONE_AUTHENTICATION'] ?? '');
+  if (!isForbidden || config.clientTls?.trustedCaFile) return result;
+  const refusal = `ALLOW_NONE_AUTHENTICATION forbids a member without authentication; remove the variable, or ${USE_PASSWORD_FILE}`;
+  const isNewCluster =
+    !holdsMember(config.dataDir) && config.initialClusterState === 'new' && !config.autoJoin;
+  if (isNewCluster) return configError(refusal, 1);
+  return { ...result, config: { ...config, authenticationRefusal: refusal } };
+}
+
 function withPassword<Config extends NodeConfig>(
-  result: Extract<ConfigResult<Config>, { type: 'run' }>,
+  result: Loaded<Config>,
   rootPassword: string,
 ): ConfigResult<Config> {
   const { config } = result;
-  if (rootPassword === '' || config.rootPasswordFile !== '' || config.dryRun) return result;
-  const mark = path.join(config.dataDir, PASSWORD_MARK);
-  const advice =
-    'to enable authentication, put the password in a file, and set ETCD_ROOT_PASSWORD_FILE';
-  if (!fs.existsSync(mark)) {
+  if (!fs.existsSync(path.join(config.dataDir, PASSWORD_MARK))) {
+    const remedy = `remove the variable, or ${USE_PASSWORD_FILE}`;
     if (holdsMember(config.dataDir)) {
-      const warning = `ETCD_ROOT_PASSWORD has no effect, because the member already has data; ${advice}`;
-      return { ...result, warnings: [...result.warnings, warning] };
+      const refusal = `ETCD_ROOT_PASSWORD could lock out the clients of this existing member; ${remedy}`;
+      return { ...result, config: { ...config, authenticationRefusal: refusal } };
     }
     if (config.initialClusterState !== 'new' || config.autoJoin) {
       const reason =
         'ETCD_ROOT_PASSWORD could lock out the clients of the cluster that this member joins';
-      return configError(`${reason}; remove the variable, or ${advice}`, 1);
+      return configError(`${reason}; ${remedy}`, 1);
     }
-    const error = writeMark(config.dataDir, PASSWORD_MARK);
+    const error = config.dryRun ? null : writeMark(config.dataDir, PASSWORD_MARK);
     if (error !== null) return configError(`cannot apply ETCD_ROOT_PASSWORD: ${error}`, 1);
   }
   return { ...result, config: { ...config, rootPassword } };

@@ -32,15 +32,11 @@ onLinux('a gateway, conclavectl, S3 and OTLP need no CA flag for a CA of the hos
   const tls = ['', 'peer-'].flatMap((p) => [`--${p}cert-file=${cert}`, `--${p}key-file=${key}`]);
 
   const addresses = { name: 'm', dataDir: authority.file('data'), clientUrl, peerUrl };
-  const member = startApp(
-    'node',
-    [...memberAddressFlags(addresses), ...tls, '--peer-client-cert-auth'],
-    {
-      ...env,
-      OTEL_EXPORTER_OTLP_METRICS_ENDPOINT: `${mockUrl}/v1/metrics`,
-      OTEL_METRIC_EXPORT_INTERVAL: '1000',
-    },
-  );
+  const member = startApp('node', [...memberAddressFlags(addresses), ...tls], {
+    ...env,
+    OTEL_EXPORTER_OTLP_METRICS_ENDPOINT: `${mockUrl}/v1/metrics`,
+    OTEL_METRIC_EXPORT_INTERVAL: '1000',
+  });
   const gateway = startApp(
     'gateway',
     [`--endpoints=${peerUrl}`, `--listen-client-urls=${gatewayUrl}`, ...tls],
@@ -51,7 +47,6 @@ onLinux('a gateway, conclavectl, S3 and OTLP need no CA flag for a CA of the hos
     () => gateway.stop('SIGKILL'),
   );
   await until('the gateway is ready', () => gateway.output.includes('ready to serve'), 60_000);
-  expect(member.output).toContain('--peer-client-cert-auth without --peer-trusted-ca-file');
 
   const put = [`--endpoints=${gatewayUrl}`, '--dial-timeout=20s', 'put', 'a', '1'];
   expect(await runApp('cli', put, { env })).toMatchObject({ code: 0, stdout: 'OK\n' });

@@ -51,8 +51,8 @@ export class ConclaveNode {
   readonly #parts: MemberParts;
   readonly #clients: ClientEndpoints;
   readonly #peers: PeerServer;
-  /** Null without `--root-password-file`. */
-  readonly #root: { readonly password: string; readonly enabled: () => void } | null;
+  /** Null unless the member serves only with authentication. It enables that if it has a password. */
+  readonly #root: { readonly password: string | null; readonly enabled: () => void } | null;
   #stopReporting = (): void => undefined;
 
   private constructor(
@@ -66,7 +66,7 @@ export class ConclaveNode {
     this.#peers = memberPeerServer(this.#parts);
     const { readiness } = this.#parts.member;
     this.#root =
-      rootPassword === null
+      rootPassword === null && context.config.authenticationRefusal === null
         ? null
         : { password: rootPassword, enabled: readiness.awaitAuthentication() };
   }
@@ -156,7 +156,11 @@ export class ConclaveNode {
         (listener) => replica.onLeaderChange(listener),
       );
       const isAuthEnabled = (): boolean => replica.machine.auth.enabled;
-      await enableAuthentication(this.#root.password, { api, probe: telemetry, isAuthEnabled });
+      const { password } = this.#root;
+      if (password !== null)
+        await enableAuthentication(password, { api, probe: telemetry, isAuthEnabled });
+      else if (!isAuthEnabled())
+        throw new Error(`authentication is off: ${config.authenticationRefusal}`);
       this.#root.enabled();
     }
     await when(

@@ -10,6 +10,7 @@ export const ACCESS_LOG_FLAGS = [
     '',
     'Destination of the access log, which records the user, address, keys and result of each ' +
       'request: a file path, stdout, stderr or systemd/journal. If empty, the access log is disabled.',
+    { security: true },
   ],
   [
     'access-log-prefixes',

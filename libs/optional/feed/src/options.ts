@@ -86,7 +86,13 @@ export const FEED_FLAGS = [
     'CONCLAVE',
     'Name of the JetStream stream. The feed creates the stream if it does not exist.',
   ],
-  ['feed-key-prefix', 'string', '', 'Publish only changes to keys with this prefix.'],
+  [
+    'feed-key-prefix',
+    'string',
+    '',
+    'Publish only changes to keys with this prefix.',
+    { security: true },
+  ],
   [
     'feed-state',
     'bool',
@@ -124,7 +130,13 @@ export const FEED_FLAGS = [
     '',
     'Path to a file that contains the NATS token, or user:password.',
   ],
-  ['feed-nats-ca-file', 'string', '', 'Path to the CA bundle used to verify the NATS servers.'],
+  [
+    'feed-nats-ca-file',
+    'string',
+    '',
+    'Path to the CA bundle used to verify the NATS servers.',
+    { security: true },
+  ],
   ['feed-nats-cert-file', 'string', '', 'Path to the client certificate for NATS.'],
   ['feed-nats-key-file', 'string', '', 'Path to the private key for --feed-nats-cert-file.'],
 ] as const;

@@ -35,18 +35,26 @@ test('--auth-token selects simple tokens, JWTs or no tokens', () => {
   });
 });
 
-test('an invalid bcrypt cost falls back to the default with a warning', () => {
+test('a bcrypt cost that is too low falls back to the default, and one that is too high is an error', () => {
   expect(auth({ 'bcrypt-cost': '4' })).toMatchObject({ bcryptCost: 4, warnings: [] });
-  expect(auth({ 'bcrypt-cost': '32' })).toMatchObject({
+  expect(auth({ 'bcrypt-cost': '3' })).toMatchObject({
     bcryptCost: 10,
-    warnings: ['use default bcrypt cost 10 instead of the invalid given cost 32'],
+    warnings: ['use default bcrypt cost 10 instead of the invalid given cost 3'],
   });
+  expect(() => auth({ 'bcrypt-cost': '32' })).toThrow('--bcrypt-cost must be at most 31');
+});
+
+test('--auth-token-ttl is an error if a JWT would outlive it', () => {
+  const jwt = { 'auth-token': 'jwt,priv-key=k,sign-method=RS256,ttl=10m' };
+  expect(() => auth({ ...jwt, 'auth-token-ttl': '60' })).toThrow('set ttl=60s in --auth-token');
+  expect(auth({ ...jwt, 'auth-token-ttl': '600' }).token).toMatchObject({ ttlMs: 600_000 });
+  expect(auth(jwt).token).toMatchObject({ ttlMs: 600_000 });
 });
 
 test.each([
   ['complex', 'auth: invalid auth options'],
-  ['jwt,priv-key', 'auth: invalid auth options (priv-key)'],
-  ['jwt,priv-key=a,priv-key=b,sign-method=RS256', 'auth: invalid auth options (priv-key=b)'],
+  ['jwt,priv-key', 'auth: invalid auth options (each must have the form name=value'],
+  ['jwt,priv-key=a,priv-key=b,sign-method=RS256', 'auth: invalid auth options (each must'],
   ['jwt,priv-key=a', 'auth: invalid auth signature method (sign-method=)'],
   ['jwt,priv-key=a,sign-method=none', 'auth: invalid auth signature method (sign-method=none)'],
   ['jwt,sign-method=RS256', 'auth: missing key data'],

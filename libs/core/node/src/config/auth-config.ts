@@ -34,26 +34,32 @@ const OPTIONS = new Set(['pub-key', 'priv-key', 'sign-method', 'ttl']);
 export function readAuthConfig(read: NodeFlags, problems: ConfigProblems): AuthConfig {
   const cost = read.number('bcrypt-cost');
   const isValidCost = cost >= BCRYPT_COSTS[0] && cost <= BCRYPT_COSTS[1];
-  if (!isValidCost) {
+  if (cost > BCRYPT_COSTS[1]) {
+    problems.errors.push(`--bcrypt-cost must be at most ${BCRYPT_COSTS[1]}, got ${cost}`);
+  } else if (!isValidCost) {
     problems.warnings.push(
       `use default bcrypt cost ${BCRYPT_COST} instead of the invalid given cost ${cost}`,
     );
   }
-  return {
-    token: readToken(read.text('auth-token'), read.number('auth-token-ttl'), problems),
-    bcryptCost: isValidCost ? cost : BCRYPT_COST,
-  };
+  const ttlSeconds = read.number('auth-token-ttl') || SIMPLE_TTL_S;
+  const token = readToken(read.text('auth-token'), ttlSeconds, problems);
+  if (token.type === 'jwt' && ttlSeconds !== SIMPLE_TTL_S && ttlSeconds * 1_000 < token.ttlMs) {
+    problems.errors.push(
+      `--auth-token-ttl does not limit a JWT; set ttl=${ttlSeconds}s in --auth-token, or remove the flag`,
+    );
+  }
+  return { token, bcryptCost: isValidCost ? cost : BCRYPT_COST };
 }
 
 function readToken(text: string, ttlSeconds: number, problems: ConfigProblems): TokenConfig {
   const [type, ...parts] = text.split(',');
   if (type === 'jwt') return readJwt(parts, problems);
   if (type === 'simple' && parts.length === 0) {
-    return { type, ttlMs: (ttlSeconds || SIMPLE_TTL_S) * 1_000 };
+    return { type, ttlMs: ttlSeconds * 1_000 };
   }
   if (text !== '') {
     const known = 'simple, or jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m';
-    problems.errors.push(`--auth-token ${text}: auth: invalid auth options (expected ${known})`);
+    problems.errors.push(`--auth-token: auth: invalid auth options (expected ${known})`);
   }
   return { type: 'none' };
 }
@@ -64,7 +70,9 @@ function readJwt(parts: readonly string[], problems: ConfigProblems): JwtConfig 
     const at = part.indexOf('=');
     const name = part.slice(0, at);
     if (at < 1 || options.has(name)) {
-      problems.errors.push(`--auth-token: auth: invalid auth options (${part})`);
+      problems.errors.push(
+        `--auth-token: auth: invalid auth options (each must have the form name=value, once)`,
+      );
     } else if (!OPTIONS.has(name)) problems.warnings.push(`--auth-token: unknown option ${name}`);
     options.set(name, part.slice(at + 1));
   }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SETTINGS_DEFAULT } from '@conclave/member';
 import { parseDurationMs } from '@conclave/process';
-import { parseConfigFile } from './load-config.js';
+import { parseConfigFile } from './config-file.js';
 import { DEFAULT_FLAGS } from './flag-table.js';
 import { type ProgramConfig, loadConfig } from '../../../../../apps/node/src/features.js';
 

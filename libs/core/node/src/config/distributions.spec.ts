@@ -74,3 +74,69 @@ test('accepts the config file of k3s and RKE2, with or without SO_REUSEPORT', ()
     warnings: reusePort ? [] : [expect.stringContaining('--socket-reuse-port has no effect')],
   });
 });
+
+const PATRONI = {
+  ETCD_NAME: 'pg1',
+  ETCD_DATA_DIR: `${directory}/data`,
+  ETCD_LISTEN_CLIENT_URLS: 'https://10.0.0.1:2379,http://127.0.0.1:2379',
+  ETCD_ADVERTISE_CLIENT_URLS: 'https://10.0.0.1:2379',
+  ETCD_LISTEN_PEER_URLS: 'https://10.0.0.1:2380',
+  ETCD_INITIAL_ADVERTISE_PEER_URLS: 'https://10.0.0.1:2380',
+  ETCD_INITIAL_CLUSTER: 'pg1=https://10.0.0.1:2380',
+  ETCD_CERT_FILE: 'server.crt',
+  ETCD_KEY_FILE: 'server.key',
+  ETCD_TRUSTED_CA_FILE: 'ca.crt',
+  ETCD_CLIENT_CERT_AUTH: 'true',
+  ETCD_PEER_CERT_FILE: 'server.crt',
+  ETCD_PEER_KEY_FILE: 'server.key',
+  ETCD_PEER_TRUSTED_CA_FILE: 'ca.crt',
+  ETCD_PEER_CLIENT_CERT_AUTH: 'true',
+  ETCD_TLS_MIN_VERSION: 'TLS1.2',
+};
+
+test('accepts the variables of installers for Patroni, also with the names of etcd 3.3', () => {
+  const env = { ...PATRONI, ETCD_CA_FILE: 'ca.crt', ETCD_PEER_CA_FILE: 'ca.crt' };
+  expect(loadConfig([], env)).toMatchObject({ type: 'run' });
+});
+
+test("accepts the variables of clients, scripts and Kubernetes' Services on an open member", () => {
+  const services = [
+    'ETCD',
+    'ETCD_CLIENT',
+    'ETCD_PEER',
+    'ETCD_CLIENT_CERT',
+    'ETCD_AUTH_TOKEN',
+    'CONCLAVE_GATEWAY',
+  ];
+  const injected = services.flatMap((name) =>
+    ['SERVICE_HOST', 'SERVICE_PORT', 'SERVICE_PORT_CLIENT', 'PORT', 'PORT_2379_TCP_ADDR'].map(
+      (end) => `${name}_${end}`,
+    ),
+  );
+  const others = `HOST HOSTS CACERT CERT KEY USERNAME PASSWORD CERT_DIR CONF_FILE LOG_FILE PID_FILE
+    CLIENT_CERT CLIENT_KEY PEER_HOSTNAME CLIENT_CA_FILE`
+    .split(/\s+/)
+    .map((name) => `ETCD_${name}`);
+  const names = [
+    ...injected,
+    ...others,
+    'CONCLAVE_GATEWAY_CERT_FILE',
+    'CONCLAVE_DISCOVERY_KEY_FILE',
+  ];
+  const env = Object.fromEntries(names.map((name) => [name, 'value']));
+  expect(loadConfig([`--data-dir=${directory}/data`], env)).toMatchObject({ type: 'run' });
+});
+
+// Many published files have keys that etcd ignores, beside those that give the same protection.
+test.each([
+  'peer-client-cert-auth: true',
+  'auto-tls: true',
+  'ca-file: ca.crt',
+  'peer-cert-file: s.crt, peer-key-file: s.key, peer-trusted-ca-file: ca.crt',
+  'debug: false, log-outputs: [default]',
+])('accepts a config file whose TLS sections also have "%s"', (keys) => {
+  const file = join(directory, 'published');
+  const section = `{cert-file: s.crt, key-file: s.key, trusted-ca-file: ca.crt, ${keys}}`;
+  writeFileSync(file, K3S.replaceAll(SECURITY, section));
+  expect(loadConfig([`--config-file=${file}`], {})).toMatchObject({ type: 'run' });
+});

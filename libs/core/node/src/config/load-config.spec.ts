@@ -89,13 +89,12 @@ test('keys are case-insensitive, and the last duplicate wins', () => {
 
 test('warns about an unknown key and suggests the closest one', () => {
   const { warnings } = run(
-    'nam: x\npeer-transport-security:\n  cert_file: y\nzzz:\n  deep: 1\nproxy-dial-timeout: 9\n',
+    'nam: x\nsocket-options:\n  reuse_port: y\nzzz:\n  deep: 1\nproxy-dial-timeout: 9\n',
   );
   expect(warnings).toEqual([
-    'config file: unknown key nam is ignored (did you mean name?)',
-    'config file: unknown key peer-transport-security.cert_file is ignored ' +
-      '(did you mean peer-transport-security.cert-file?)',
-    'config file: unknown key zzz is ignored',
+    'config file: the key in line 1 is unknown and ignored (did you mean name?)',
+    'config file: the key in line 3 is unknown and ignored (did you mean socket-options.reuse-port?)',
+    'config file: the key in line 4 is unknown and ignored',
     '--proxy-dial-timeout has no effect: the v2 proxy is not supported',
   ]);
 });
@@ -132,6 +131,7 @@ client-transport-security: { cert-file: /c, key-file: /k, client-cert-auth: true
 peer-transport-security:
   cert-file: /pc
   key-file: /pk
+  trusted-ca-file: /pt
   allowed-cn: member
   skip-client-san-verification: yes
 listen-client-urls: https://127.0.0.1:1
@@ -162,8 +162,8 @@ test.each([
   ['a: [', 'cannot parse the config file'],
   ['name: {a: b}\n', 'config file: name: expected a scalar'],
   ['log-outputs: [[a], b]\n', 'config file: log-outputs: expected a scalar'],
-  ['snapshot-count: many\n', 'config file: snapshot-count: "many": parse error'],
-  ['pre-vote: maybe\n', 'config file: pre-vote: "maybe": parse error'],
+  ['snapshot-count: many\n', 'config file: snapshot-count: parse error'],
+  ['pre-vote: maybe\n', 'config file: pre-vote: parse error'],
   ['discovery-config: x\n', 'config file: discovery-config must be a mapping'],
 ])('rejects %j with a specific error', (text, message) => {
   expect(loadError(text)).toContain(message);

@@ -9,10 +9,12 @@ import {
   NO_TRACING_FLAGS,
   type Settings,
   type TracingFlags,
+  dialTlsErrors,
   hardLimits,
   memberBudget,
   memberCapacity,
   parseDurationMs,
+  readDialFiles,
   readEndpointConfig,
   readLogConfig,
   readMemoryLimit,
@@ -48,6 +50,8 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly rootPasswordFile: string;
   /** Replaces the file. Only the container image sets it, from `ETCD_ROOT_PASSWORD`. */
   readonly rootPassword: string | null;
+  /** The error if authentication is off, although a setting that cannot enable it asks for it. */
+  readonly authenticationRefusal: string | null;
   /** The names of the enabled feature gates. */
   readonly featureGates: ReadonlySet<string>;
   readonly memoryLimit: MemoryLimit;
@@ -159,6 +163,7 @@ export function buildConfig(given: Settings, problems: ConfigProblems): NodeConf
     derivedIdentity: identity,
     auth: readAuthConfig(read, problems),
     rootPassword: null,
+    authenticationRefusal: null,
     rootPasswordFile: read.text('root-password-file'),
     ...readTlsConfig(read, dataDir, problems),
     walDir: read.text('wal-dir') || null,
@@ -270,6 +275,12 @@ function checkConfig(read: NodeFlags, config: NodeConfig, errors: string[]): voi
     errors.push('--advertise-client-urls is required when --listen-client-urls is set explicitly');
   }
   checkListenUrls(config, errors);
+  const { bootstrap } = config;
+  if (bootstrap.type === 'v2' || bootstrap.type === 'v3') {
+    const urls = bootstrap.type === 'v3' ? bootstrap.endpoints : [];
+    const files = readDialFiles(read, 'discovery-');
+    errors.push(...dialTlsErrors(files, 'discovery-', 'discovery-endpoints', urls));
+  }
   if (config.leaderPriority > LEADER_PRIORITY_MAX) {
     errors.push(
       `--leader-priority must be at most ${LEADER_PRIORITY_MAX}, got ${config.leaderPriority}`,
@@ -329,6 +340,13 @@ function checkBackupConfig(config: NodeConfig, errors: string[]): void {
   if (config.backupIntervalMs < 1_000) errors.push('--backup-interval must be at least 1s');
   if (config.backupVerifyIntervalMs !== 0 && config.backupVerifyIntervalMs < 1_000) {
     errors.push('--backup-verify-interval must be at least 1s, or 0');
+  }
+  if (config.backupKeyFile !== '' && config.backupDir !== '') {
+    errors.push(
+      '--backup-key-file does not encrypt the files in --backup-dir; remove --backup-dir, and use ' +
+        '--backup-url, such as file:///PATH, whose backup is encrypted. The existing files remain ' +
+        'unencrypted until you delete them',
+    );
   }
   if (config.backupRetention < 1) errors.push('--backup-retention must be at least 1');
   if (config.backupMinCount < 1) errors.push('--backup-min-count must be at least 1');

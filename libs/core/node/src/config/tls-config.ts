@@ -46,7 +46,7 @@ export function readTlsConfig(
   };
   const clientTls = filesOf('client');
   const peerTls = filesOf('peer');
-  checkListeners(read.urls('listen-peer-urls'), peerTls, 'peer', problems);
+  checkListeners(read, peerTls, 'peer', problems);
   if (selfSigned.some(({ years }) => years === 0)) {
     problems.errors.push('selfSignedCertValidity is invalid,it should be greater than 0');
   }

@@ -1,8 +1,14 @@
 /** Flag parsing, configuration and process lifecycle for every Conclave program. */
 export { CommandLine, type FlagSyntax, parseArguments } from './flags/command-line.js';
-export { type ConfigProblems, type ConfigResult, configError } from './config/config-result.js';
+export {
+  type ConfigProblems,
+  type ConfigResult,
+  configError,
+  withoutSecrets,
+} from './config/config-result.js';
 export {
   type DialFiles,
+  dialTlsErrors,
   discoveryUrlErrors,
   httpUrlErrors,
   isHttpUrl,
@@ -26,7 +32,10 @@ export {
   type FlagName,
   FlagReader,
   type Settings,
+  NOT_PROTECTIVE,
+  coveredBy,
   defineFlags,
+  defineSecurityFlags,
   type ServerFlag,
 } from './flags/flag-table.js';
 export {
@@ -47,6 +56,13 @@ export {
   parseTimestamp,
   parseWaitMs,
 } from './flags/flag-values.js';
+export {
+  type DroppedSetting,
+  type IgnoredSetting,
+  droppedSecuritySettings,
+  isTypo,
+  prefixedVariables,
+} from './flags/ignored-settings.js';
 export { ignoreHangUpIfDetached, isHangUpIgnored, stopSignals } from './hang-up.js';
 export { heartbeat } from './heartbeat.js';
 export { SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from './host.js';
@@ -91,6 +107,8 @@ export {
 export {
   CIPHER_FLAGS,
   CLIENT_TLS_FLAGS,
+  HAS_CERTIFICATE,
+  HAS_PEER_CERTIFICATE,
   LINK_TLS_FLAGS,
   PEER_TLS_FLAGS,
   checkListeners,

@@ -143,6 +143,7 @@ export const CLUSTERING = defineFlags([
     'string',
     '',
     'V3 discovery: path to the CA bundle used to verify the server.',
+    { security: true },
   ],
   ['discovery-user', 'string', '', 'V3 discovery: user name, or name:password.'],
   ['discovery-password', 'string', '', 'V3 discovery: password of --discovery-user.'],

@@ -52,7 +52,9 @@ export const MEMBER = defineFlags([
     'backup-key-file',
     'string',
     '',
-    'File with the key that encrypts the continuous backup. If empty, it is not encrypted.',
+    'File with the key that encrypts the continuous backup. If empty, it is not encrypted. ' +
+      'Cannot be combined with --backup-dir, whose files are never encrypted.',
+    { security: true },
   ],
   [
     'backup-max-age',

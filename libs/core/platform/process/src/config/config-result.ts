@@ -1,4 +1,5 @@
 /** The outcomes of loading a server's configuration. */
+import { hideSecrets } from '@conclave/base';
 
 /** Collects the problems in a configuration, so that all of them are reported at once. */
 export interface ConfigProblems {
@@ -30,4 +31,15 @@ export type ConfigResult<Config> =
 
 export function configError(text: string, exitCode: 1 | 2 = 2): ConfigError {
   return { type: 'error', text, exitCode };
+}
+
+/** Removes the credentials in `inputs`, the arguments and values, from the error or the warnings. */
+export function withoutSecrets<Config>(
+  result: ConfigResult<Config>,
+  inputs: readonly (string | undefined)[],
+): ConfigResult<Config> {
+  const values = inputs.filter((input) => input !== undefined);
+  if (result.type === 'show') return result;
+  if (result.type === 'error') return { ...result, text: hideSecrets(result.text, values) };
+  return { ...result, warnings: result.warnings.map((warning) => hideSecrets(warning, values)) };
 }

@@ -27,6 +27,21 @@ export function readDialFiles<Prefix extends string>(
   };
 }
 
+/** Returns an error if TLS files are set, but `flag` has no URL or has one without TLS. */
+export function dialTlsErrors(
+  { caFile, certFile }: DialFiles,
+  prefix: string,
+  flag: string,
+  urls: readonly string[],
+): string[] {
+  const isPlain = urls.length === 0 || urls.some((url) => /^http:/i.test(url));
+  if (!isPlain || (caFile === '' && certFile === '')) return [];
+  return [
+    `--${prefix}cacert, --${prefix}cert and --${prefix}key require https URLs in --${flag}; ` +
+      'use https URLs, or remove these flags',
+  ];
+}
+
 /** The contents of the files. */
 export type DialSecrets = Readonly<Partial<Record<'ca' | 'cert' | 'key', Buffer>>>;
 

@@ -1,6 +1,6 @@
 /** The flags of the client endpoints, which members and gateways share. */
 import { DEFAULT_GRPC_LIMITS as LIMITS, type GrpcLimits } from '@conclave/grpc';
-import type { FlagSubset, FlagsOf } from '../flags/flag-table.js';
+import { type FlagSubset, type FlagsOf, NOT_PROTECTIVE } from '../flags/flag-table.js';
 import type { Flag } from '../flags/flag-values.js';
 
 /** As in etcd, a gRPC message may exceed `--max-request-bytes` by this much. */
@@ -36,12 +36,19 @@ export const GRPC_LIMIT_FLAGS = [
 ] as const;
 
 export const ORIGIN_FLAGS = [
-  ['cors', 'list', '*', 'Comma-separated origins allowed to make cross-origin (CORS) requests.'],
+  [
+    'cors',
+    'list',
+    '*',
+    'Comma-separated origins allowed to make cross-origin (CORS) requests.',
+    NOT_PROTECTIVE,
+  ],
   [
     'host-whitelist',
     'list',
     '*',
     'Comma-separated host names accepted in the Host header of plaintext HTTP requests.',
+    { security: (asked: string) => asked === '*' },
   ],
 ] as const;
 

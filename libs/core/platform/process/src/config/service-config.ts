@@ -1,6 +1,16 @@
 /** Configuration of the gateway and the discovery service, which have no configuration file. */
-import { type ConfigProblems, type ConfigResult, configError } from './config-result.js';
-import { FlagReader, type ServerFlag } from '../flags/flag-table.js';
+import {
+  type ConfigProblems,
+  type ConfigResult,
+  configError,
+  withoutSecrets,
+} from './config-result.js';
+import {
+  FlagReader,
+  type ServerFlag,
+  type Settings,
+  defineSecurityFlags,
+} from '../flags/flag-table.js';
 import { parseWaitMs } from '../flags/flag-values.js';
 import {
   type CommonFlags,
@@ -8,6 +18,13 @@ import {
   type HelpLevel,
   serverHelp,
 } from '../flags/help-text.js';
+import {
+  type IgnoredSetting,
+  droppedSecuritySettings,
+  prefixedVariables,
+  variableName,
+} from '../flags/ignored-settings.js';
+import { PEER_TLS_FLAGS } from './tls-flags.js';
 import { logFormatArgument, withLogFormat } from './log-flags.js';
 import {
   type Environment,
@@ -26,6 +43,12 @@ export interface ServiceDefinition<F extends ServerFlag, Config> extends ServerF
   build(read: FlagReader<F>, problems: ConfigProblems): Config;
 }
 
+/** Security settings that an operator may expect of every server, but that only members have. */
+const MEMBER_FLAGS = defineSecurityFlags([
+  ...PEER_TLS_FLAGS,
+  ['root-password-file', 'string', '', ''],
+]);
+
 export function serviceUsage<F extends ServerFlag>(
   service: ServiceDefinition<F, unknown>,
   level: HelpLevel,
@@ -39,7 +62,7 @@ export function loadServiceConfig<F extends ServerFlag, Config>(
   args: readonly string[],
   env: Environment,
 ): ConfigResult<Config> {
-  const result = load(service, args, env);
+  const result = withoutSecrets(load(service, args, env), [...args, ...Object.values(env)]);
   if (result.type !== 'error') return result;
   const format = logFormatArgument(args) ?? env[`${service.envPrefixes[0]}LOG_FORMAT`];
   return withLogFormat(result, format);
@@ -57,8 +80,37 @@ function load<F extends ServerFlag, Config>(
     if (flag?.type !== 'duration' || parseWaitMs(value) !== null) continue;
     return configError(invalidValueMessage(flag, name, value, 'the duration must not be negative'));
   }
-  const problems: ConfigProblems = { errors: [], warnings: [...given.warnings] };
+  const ignored = [...given.ignored, ...memberVariables(service, given.settings, env)];
+  const dropped = droppedSecuritySettings(
+    [...service.flags, ...MEMBER_FLAGS],
+    given.settings,
+    ignored,
+  );
+  const errors = dropped.map(({ refusal }) => refusal);
+  const problems: ConfigProblems = { errors, warnings: [...given.warnings] };
   const config = service.build(new FlagReader(service.flags, given.settings), problems);
   if (problems.errors.length > 0) return configError(problems.errors.join('; '), 1);
   return { type: 'run', config: Object.freeze(config), warnings: problems.warnings };
+}
+
+/** Returns the variables with a member's prefix whose flag this service has, but was not given. */
+function memberVariables(
+  { program, flags, envPrefixes: [prefix = ''] }: ServerFlagTable,
+  settings: Settings,
+  env: Environment,
+): IgnoredSetting[] {
+  // Conclave's Compose files set one of these, and pass the same `.env` to every server. The members' other
+  // variables are meant for them, but a gateway must not admit the clients that they reject.
+  const isShared = env['HEALTH_URL'] !== undefined || env['HEALTH_PORT'] !== undefined;
+  const isRelay = flags.some((flag) => flag.name === 'endpoints');
+  return prefixedVariables(env, ['CONCLAVE_', 'ETCD_'], flags)
+    .filter(({ name }) => flags.some((flag) => flag.name === name) && !settings.has(name))
+    .filter(({ name }) => !isShared || (isRelay && /^(client-|trusted-ca-)/.test(name)))
+    .map(({ variable, name, value }) => ({
+      name,
+      value,
+      refusal: () =>
+        `${variable} is a member's variable, and would not protect ${program}; set ` +
+        `${variableName(prefix, name)} to the value for this server, or remove the variable`,
+    }));
 }

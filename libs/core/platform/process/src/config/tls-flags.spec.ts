@@ -10,9 +10,11 @@ import {
   readTlsFiles,
 } from './tls-flags.js';
 
-const LISTENERS = ['listen-client-urls', 'listen-metrics-urls'].map((name): Flag => {
-  return { name, type: 'list', fallback: '', help: '' };
-});
+const LISTENERS = ['listen-client-urls', 'listen-metrics-urls', 'listen-peer-urls'].map(
+  (name): Flag => {
+    return { name, type: 'list', fallback: '', help: '' };
+  },
+);
 const TLS = defineFlags([
   ...CLIENT_TLS_FLAGS,
   ...LINK_TLS_FLAGS,
@@ -126,24 +128,67 @@ test('a cipher suite that Node lacks is a warning if another one remains, and ot
   ]);
 });
 
-test('an https listener requires a certificate, and an http listener warns about one', () => {
+function listenerProblems(kind: 'client' | 'peer', urls: string, settings: Record<string, string>) {
   const problems = { errors: [] as string[], warnings: [] as string[] };
-  const urls = ['https://127.0.0.1:1', 'unixs://s', 'http://127.0.0.1:2'];
-  checkListeners(urls, null, 'client', problems);
-  expect(problems).toEqual({
+  const read = reader({ [`listen-${kind}-urls`]: urls, ...settings });
+  checkListeners(read, readTlsFiles(read, kind === 'peer' ? 'peer-' : '', []), kind, problems);
+  return problems;
+}
+
+const PAIR = { 'cert-file': 'c', 'key-file': 'k' };
+const PEER_PAIR = { 'peer-cert-file': 'c', 'peer-key-file': 'k' };
+
+test('an https listener requires a certificate, and an http listener beside it warns about one', () => {
+  const urls = 'https://127.0.0.1:1,unixs://s,http://127.0.0.1:2';
+  expect(listenerProblems('client', urls, {})).toEqual({
     errors: ['https://127.0.0.1:1', 'unixs://s'].map(
       (url) =>
         `TLS key/cert (--cert-file, --key-file) must be provided for client url ${url} with HTTPS scheme`,
     ),
     warnings: [],
   });
-  problems.errors.length = 0;
-  const read = reader({ 'cert-file': 'c', 'key-file': 'k', 'client-cert-auth': 'true' });
-  checkListeners(urls, readTlsFiles(read, '', []), 'peer', problems);
-  expect(problems.errors).toEqual([]);
-  expect(problems.warnings).toEqual([
-    expect.stringContaining('--peer-client-cert-auth without --peer-trusted-ca-file'),
-    expect.stringMatching(/ignoring key and cert files \(peer url http:\/\/127\.0\.0\.1:2\)$/),
-    expect.stringContaining('--peer-client-cert-auth is enabled'),
-  ]);
+  const settings = { ...PEER_PAIR, 'peer-client-cert-auth': 'true', 'peer-trusted-ca-file': 't' };
+  expect(listenerProblems('peer', urls, settings)).toEqual({
+    errors: [],
+    warnings: [
+      expect.stringMatching(/ignoring key and cert files \(peer url http:\/\/127\.0\.0\.1:2\)$/),
+      expect.stringContaining('--peer-client-cert-auth is enabled'),
+    ],
+  });
+});
+
+describe.each([
+  { kind: 'client', pair: PAIR, ca: 'trusted-ca-file', flag: 'client-cert-auth' },
+  { kind: 'client', pair: PAIR, ca: 'trusted-ca-file', flag: 'client-crl-file' },
+  { kind: 'client', pair: PAIR, ca: 'trusted-ca-file', flag: 'client-cert-allowed-hostname' },
+  { kind: 'peer', pair: PEER_PAIR, ca: 'peer-trusted-ca-file', flag: 'peer-client-cert-auth' },
+  { kind: 'peer', pair: PEER_PAIR, ca: 'peer-trusted-ca-file', flag: 'peer-crl-file' },
+  { kind: 'peer', pair: PEER_PAIR, ca: 'peer-trusted-ca-file', flag: 'peer-cert-allowed-cn' },
+  { kind: 'peer', pair: PEER_PAIR, ca: 'peer-trusted-ca-file', flag: 'peer-cert-allowed-hostname' },
+] as const)('--$flag', ({ kind, pair, ca, flag }) => {
+  const errors = (scheme: string, settings: Record<string, string>): string[] =>
+    listenerProblems(kind, `${scheme}://127.0.0.1:1`, settings).errors;
+
+  test('requires an https listener, as its CA does', () => {
+    for (const name of [flag, ca]) {
+      expect(errors('http', { [name]: 'true' })).toEqual([
+        expect.stringContaining(`despite --${name}; add an https URL`),
+      ]);
+    }
+  });
+
+  test('requires a CA', () => {
+    expect(errors('https', { ...pair, [flag]: 'true' })).toEqual([
+      expect.stringContaining(`set --${ca} to`),
+    ]);
+    expect(errors('https', { ...pair, [flag]: 'true', [ca]: 't' })).toEqual([]);
+  });
+});
+
+test('a certificate requires an https listener, unless no traffic leaves the host', () => {
+  expect(listenerProblems('client', 'http://0.0.0.0:1', PAIR).errors).toHaveLength(1);
+  expect(listenerProblems('peer', 'http://10.0.0.1:1', PEER_PAIR).errors).toHaveLength(1);
+  expect(listenerProblems('peer', 'http://localhost:1', PEER_PAIR).errors).toEqual([]);
+  const forMetrics = { ...PAIR, 'listen-metrics-urls': 'https://0.0.0.0:2' };
+  expect(listenerProblems('client', 'http://0.0.0.0:1', forMetrics).errors).toEqual([]);
 });

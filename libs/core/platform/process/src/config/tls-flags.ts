@@ -5,13 +5,22 @@
 import type { Probe, TlsFiles, TlsVersion } from '@conclave/base';
 import { cipherSuitesError, cipherWarnings } from '@conclave/sockets';
 import type { ConfigProblems } from './config-result.js';
-import type { FlagReader, FlagsOf } from '../flags/flag-table.js';
+import { type FlagReader, type FlagsOf, NOT_PROTECTIVE, coveredBy } from '../flags/flag-table.js';
 import type { Flag } from '../flags/flag-values.js';
+
+export const HAS_CERTIFICATE = coveredBy('cert-file', 'auto-tls');
+export const HAS_PEER_CERTIFICATE = coveredBy('peer-cert-file', 'peer-auto-tls');
 
 /** For https client listeners. */
 export const CLIENT_TLS_FLAGS = [
-  ['cert-file', 'string', '', 'Path to the PEM certificate chain for https client listeners.'],
-  ['key-file', 'string', '', 'Path to the PEM private key for --cert-file.'],
+  [
+    'cert-file',
+    'string',
+    '',
+    'Path to the PEM certificate chain for https client listeners.',
+    HAS_CERTIFICATE,
+  ],
+  ['key-file', 'string', '', 'Path to the PEM private key for --cert-file.', HAS_CERTIFICATE],
   [
     'trusted-ca-file',
     'string',
@@ -23,7 +32,8 @@ export const CLIENT_TLS_FLAGS = [
     'client-cert-auth',
     'bool',
     false,
-    'Require client certificates, and use the common name (CN) as the user name.',
+    'Use the common name (CN) of a client certificate as the user name. Requires --trusted-ca-file.',
+    coveredBy('trusted-ca-file'),
   ],
   [
     'client-crl-file',
@@ -41,8 +51,20 @@ export const CLIENT_TLS_FLAGS = [
 
 /** For links between members and gateways. */
 export const LINK_TLS_FLAGS = [
-  ['peer-cert-file', 'string', '', 'Path to the PEM certificate chain presented to peers.'],
-  ['peer-key-file', 'string', '', 'Path to the PEM private key for --peer-cert-file.'],
+  [
+    'peer-cert-file',
+    'string',
+    '',
+    'Path to the PEM certificate chain presented to peers.',
+    HAS_PEER_CERTIFICATE,
+  ],
+  [
+    'peer-key-file',
+    'string',
+    '',
+    'Path to the PEM private key for --peer-cert-file.',
+    HAS_PEER_CERTIFICATE,
+  ],
   ['peer-trusted-ca-file', 'string', '', 'Path to the PEM CA bundle used to verify peers.'],
 ] as const;
 
@@ -54,18 +76,21 @@ export const PEER_TLS_FLAGS = [
     '',
     'Path to a separate PEM certificate for outgoing peer connections. Defaults to ' +
       '--peer-cert-file.',
+    NOT_PROTECTIVE,
   ],
   [
     'peer-client-key-file',
     'string',
     '',
     'Path to the PEM private key for --peer-client-cert-file.',
+    NOT_PROTECTIVE,
   ],
   [
     'peer-client-cert-auth',
     'bool',
     false,
     'Require certificates from members and gateways that connect to the peer port.',
+    coveredBy('peer-trusted-ca-file'),
   ],
   [
     'peer-crl-file',
@@ -101,6 +126,7 @@ export const CIPHER_FLAGS = [
     'string',
     '',
     'Maximum TLS version: TLS1.2 or TLS1.3. Defaults to the latest version.',
+    NOT_PROTECTIVE,
   ],
 ] as const;
 
@@ -112,7 +138,8 @@ type TlsFlag =
       typeof CLIENT_TLS_FLAGS | typeof LINK_TLS_FLAGS | typeof PEER_TLS_FLAGS | typeof CIPHER_FLAGS
     >
   | Flag<'client-cert-file' | 'client-key-file', 'string'>
-  | Flag<'listen-client-urls' | 'listen-client-http-urls' | 'listen-metrics-urls', 'urls'>;
+  | Flag<'auto-tls' | 'peer-auto-tls', 'bool'>
+  | Flag<`listen-${'client' | 'client-http' | 'metrics' | 'peer'}-urls`, 'urls'>;
 
 type Pair = Pick<TlsFiles, 'certFile' | 'keyFile'>;
 
@@ -125,14 +152,7 @@ export function readClientTls(
   const read = flags as FlagReader<TlsFlag>;
   checkCiphers(read, problems);
   const files = readTlsFiles(read, '', problems.errors, defaultPair);
-  const http = read.urls('listen-client-http-urls');
-  const metrics = read.urls('listen-metrics-urls').filter(isSecure);
-  checkListeners(
-    [...read.urls('listen-client-urls'), ...http, ...metrics],
-    files,
-    'client',
-    problems,
-  );
+  checkListeners(flags, files, 'client', problems);
   return files;
 }
 
@@ -207,6 +227,10 @@ function isSecure(url: string): boolean {
   return /^(https|unixs):/i.test(url);
 }
 
+function isLocal(url: string): boolean {
+  return /^(unix|\w+:\/\/(127\.|localhost:|\[::1\]))/.test(url);
+}
+
 /** Sets the gauges from which `conclavectl` learns how the listeners of one kind are secured. */
 export function reportTlsSettings(
   probe: Probe,
@@ -214,58 +238,95 @@ export function reportTlsSettings(
   urls: readonly string[],
   files: TlsFiles | null,
 ): void {
-  const remote = urls.filter((url) => !/^\w+:\/\/(127\.|localhost:|\[::1\])/.test(url));
+  const remote = urls.filter((url) => !isLocal(url));
   const hasBothSchemes = remote.some(
     (url) => url.startsWith('http:') && urls.includes(url.replace('http:', 'https:')),
   );
   probe.gauge('conclave_tls_accepts_plaintext', Number(hasBothSchemes), { port });
   probe.gauge('conclave_tls_client_cert_auth', Number(files?.clientCertAuth === true), { port });
-  probe.gauge('conclave_tls_trusts_host_store', Number(trustsHostStore(urls, files)), { port });
 }
 
-/** Whether a listener on one of the URLs verifies certificates against the host's certificate store. */
-function trustsHostStore(urls: readonly string[], files: TlsFiles | null): boolean {
-  return (
-    files !== null && files.clientCertAuth && files.trustedCaFile === '' && urls.some(isSecure)
-  );
-}
+/** The flags of each kind of listener. `restrictions` apply only to a certificate that was requested. */
+const LISTENER_FLAGS = {
+  client: {
+    certificate: ['cert-file', 'auto-tls'],
+    ca: 'trusted-ca-file',
+    auth: 'client-cert-auth',
+    restrictions: ['client-crl-file', 'client-cert-allowed-hostname'],
+  },
+  peer: {
+    certificate: ['peer-cert-file', 'peer-auto-tls'],
+    ca: 'peer-trusted-ca-file',
+    auth: 'peer-client-cert-auth',
+    restrictions: ['peer-crl-file', 'peer-cert-allowed-cn', 'peer-cert-allowed-hostname'],
+  },
+} as const;
 
 /**
- * A TLS listener without a certificate is an error. A plaintext listener that ignores TLS flags is
- * a warning.
+ * Rejects a TLS listener without a certificate, and TLS flags that no listener applies. A plaintext listener
+ * beside a TLS listener only causes a warning, because the operator has listed both.
  */
 export function checkListeners(
-  urls: readonly string[],
+  flags: FlagReader,
   files: TlsFiles | null,
   kind: 'client' | 'peer',
-  problems: ConfigProblems,
+  { errors, warnings }: ConfigProblems,
 ): void {
+  const read = flags as FlagReader<TlsFlag>;
+  const urls = read.urls(`listen-${kind}-urls`);
+  if (kind === 'client') urls.push(...read.urls('listen-client-http-urls'));
+  const metrics = kind === 'client' ? read.urls('listen-metrics-urls').filter(isSecure) : [];
+  errors.push(...unappliedTlsErrors(read, kind, urls, metrics.length > 0));
   const { certFile, clientCertAuth } = files ?? { certFile: '', clientCertAuth: false };
-  const flags = kind === 'client' ? '--cert-file, --key-file' : '--peer-cert-file, --peer-key-file';
-  if (trustsHostStore(urls, files)) {
-    const prefix = kind === 'client' ? '--' : '--peer-';
-    const consequence = `any CA that the host trusts, including public ones, can issue ${kind} certificates`;
-    problems.warnings.push(
-      `${prefix}client-cert-auth without ${prefix}trusted-ca-file: ${consequence}`,
-    );
-  }
-  for (const url of urls) {
+  const pair = kind === 'client' ? '--cert-file, --key-file' : '--peer-cert-file, --peer-key-file';
+  for (const url of [...urls, ...metrics]) {
     if (isSecure(url)) {
       if (certFile !== '') continue;
-      problems.errors.push(
-        `TLS key/cert (${flags}) must be provided for ${kind} url ${url} with HTTPS scheme`,
+      errors.push(
+        `TLS key/cert (${pair}) must be provided for ${kind} url ${url} with HTTPS scheme`,
       );
       continue;
     }
     const reason = 'scheme is http or unix while';
     if (certFile !== '') {
       const text = `${reason} key and cert files are present; ignoring key and cert files`;
-      problems.warnings.push(`${text} (${kind} url ${url})`);
+      warnings.push(`${text} (${kind} url ${url})`);
     }
     if (clientCertAuth) {
-      const flag = kind === 'client' ? '--client-cert-auth' : '--peer-client-cert-auth';
+      const flag = `--${LISTENER_FLAGS[kind].auth}`;
       const text = `${reason} ${flag} is enabled; ignoring client cert auth for this URL`;
-      problems.warnings.push(`${text} (${kind} url ${url})`);
+      warnings.push(`${text} (${kind} url ${url})`);
     }
   }
+}
+
+function unappliedTlsErrors(
+  read: FlagReader<TlsFlag>,
+  kind: 'client' | 'peer',
+  urls: readonly string[],
+  hasTlsMetrics: boolean,
+): string[] {
+  const { certificate, ca, auth, restrictions } = LISTENER_FLAGS[kind];
+  const given = (...names: readonly TlsFlag['name'][]): string[] =>
+    names.filter((name) => !/^(false)?$/.test(read.text(name))).map((name) => `--${name}`);
+  if (!urls.some(isSecure)) {
+    // Traffic that stays on the host loses nothing without encryption.
+    const needsEncryption = !hasTlsMetrics && !urls.every(isLocal);
+    const unused = given(...(needsEncryption ? certificate : []), ca, auth, ...restrictions);
+    if (unused.length === 0 || urls.length === 0) return [];
+    return [
+      `--listen-${kind}-urls has no https URL, so every ${kind} would connect without TLS despite ` +
+        `${unused.join(', ')}; add an https URL, which may have the port of an http URL while the ` +
+        `${kind}s move to it, or remove the ${kind} TLS settings`,
+    ];
+  }
+  const unverified = given(auth, ...restrictions);
+  if (given(ca).length > 0 || unverified.length === 0) return [];
+  const admitted = read.bool(auth)
+    ? 'with a certificate of any public CA'
+    : 'without a certificate';
+  return [
+    `without --${ca}, a ${kind} could connect ${admitted} despite ${unverified.join(', ')}; ` +
+      `set --${ca} to the certificate of the CA that issues your ${kind} certificates`,
+  ];
 }

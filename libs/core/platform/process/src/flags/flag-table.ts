@@ -1,5 +1,11 @@
 /** Flag tables of the servers. A table is written as rows, which keep their literal types. */
-import { type Flag, type FlagType, parseBool, parseDurationMs } from './flag-values.js';
+import {
+  type Flag,
+  type FlagType,
+  type IsProtected,
+  parseBool,
+  parseDurationMs,
+} from './flag-values.js';
 
 /**
  * - `built`: the flag is implemented.
@@ -20,7 +26,7 @@ export type FlagRow = readonly [
   /** A number is a constant from the library that implements the flag. Durations are in ms. */
   fallback: string | number | boolean,
   help: string,
-  options?: Partial<Pick<ServerFlag, 'values' | 'support'>>,
+  options?: Partial<Pick<ServerFlag, 'values' | 'support' | 'security'>>,
 ];
 
 /** The union of the flags in a list of rows. */
@@ -37,6 +43,21 @@ export function defineFlags<const Rows extends readonly FlagRow[]>(
     const flag: ServerFlag = { name, type, fallback, help, support: 'built', ...options };
     return flag as FlagsOf<Rows>;
   });
+}
+
+/** Each of these flags is a security setting, unless its row has `NOT_PROTECTIVE`. */
+export function defineSecurityFlags<const Rows extends readonly FlagRow[]>(
+  rows: Rows,
+): readonly FlagsOf<Rows>[] {
+  return defineFlags(rows).map((flag) => ({ security: true, ...flag }));
+}
+
+/** For a flag that permits something, or that is neutral. Ignoring it weakens nothing. */
+export const NOT_PROTECTIVE = { security: false } as const;
+
+/** For a flag whose protection any value of one of `flags` also gives. */
+export function coveredBy(...flags: readonly string[]): { security: IsProtected } {
+  return { security: (_asked, text) => flags.some((flag) => !/^(false)?$/.test(text(flag))) };
 }
 
 /** Uses the largest unit that divides the duration. */

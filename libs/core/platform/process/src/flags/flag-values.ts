@@ -14,7 +14,15 @@ export interface Flag<Name extends string = string, Type extends FlagType = Flag
   readonly help: string;
   /** The allowed values of an `enum`. */
   readonly values?: readonly string[];
+  /**
+   * Set if ignoring the flag weakens security, so that a server refuses to start instead. A function names
+   * the cases in which other values give the same protection.
+   */
+  readonly security?: boolean | IsProtected;
 }
+
+/** `asked` is the ignored value, and `text` returns the value in effect for any flag. */
+export type IsProtected = (asked: string, text: (flag: string) => string) => boolean;
 
 export type CheckedValue =
   | { readonly ok: true; readonly value: string }

@@ -4,6 +4,7 @@
  */
 import { lastValues, parseArguments } from './command-line.js';
 import { type ConfigError, type ShowRequest, configError } from '../config/config-result.js';
+import { type IgnoredSetting, prefixedVariables, variableName } from './ignored-settings.js';
 import type { Settings } from './flag-table.js';
 import { type CheckedValue, type Flag, checkValue, nearest } from './flag-values.js';
 
@@ -28,7 +29,13 @@ export interface ServerFlagTable<F extends Flag = Flag> {
 }
 
 export type SettingsResult =
-  | { readonly type: 'read'; readonly settings: Settings; readonly warnings: readonly string[] }
+  | {
+      readonly type: 'read';
+      readonly settings: Settings;
+      readonly warnings: readonly string[];
+      /** The input that is not part of `settings`, for `droppedSecuritySettings`. */
+      readonly ignored: readonly IgnoredSetting[];
+    }
   | ShowRequest
   | ConfigError;
 
@@ -62,14 +69,39 @@ export function readServerSettings(
   if (parsed.error !== null) return configError(parsed.error);
   const [word] = parsed.words;
   if (word !== undefined) {
-    return configError(`'${word}' is not a valid flag. See '${table.program} --help'.`, 1);
+    const [last = ''] = args.slice(0, args.lastIndexOf(word)).slice(-2).flatMap(secretFlagName);
+    const what = last === '' ? `'${word}'` : `the argument after the value of ${last}`;
+    return configError(`${what} is not a valid flag. See '${table.program} --help'.`, 1);
   }
   const obsolete = [...settings.keys()].filter((name) => table.obsolete?.has(name));
   for (const name of obsolete) settings.delete(name);
   const warnings = obsolete.map((name) => obsoleteFlagWarning(`--${name}`));
   const error = addVariables(table, env, settings, warnings);
   if (error !== null) return configError(error, table.followsEtcd ? 1 : 2);
-  return { type: 'read', settings, warnings };
+  return { type: 'read', settings, warnings, ignored: unknownVariables(table, env) };
+}
+
+function unknownVariables(table: ServerFlagTable, env: Environment): IgnoredSetting[] {
+  return prefixedVariables(env, table.envPrefixes, table.flags).flatMap(
+    ({ variable, name, value }) => {
+      const prefix = table.envPrefixes.find((one) => variable.startsWith(one));
+      if (prefix !== undefined && findFlag(table, name) !== undefined) return [];
+      const refusal = (flag: string): string => {
+        const meant = variableName(prefix ?? table.envPrefixes[0] ?? '', flag);
+        const remedy = findFlag(table, flag)
+          ? `set ${meant} instead`
+          : `set --${flag} on the members`;
+        const form = flag.endsWith('-file') ? ', to the path of a file' : '';
+        return `${variable} is not a setting of ${table.program}, and would protect nothing; ${remedy}${form}, or remove the variable`;
+      };
+      return [{ name, value, refusal }];
+    },
+  );
+}
+
+/** A stray argument after such a flag may be the password, or a part of it. */
+function secretFlagName(arg: string): string[] {
+  return /^--?[a-z-]*(?:user|password|tokens?)(?==|$)/.exec(arg) ?? [];
 }
 
 /** Returns the request of the first flag in `names` that prints a text, such as `help`, or null. */

@@ -227,3 +227,12 @@ test.each([
   logger.log('fatal', 'the reason');
   expect(stderr.sync.filter((line) => line.includes('the reason'))).toHaveLength(times);
 });
+
+test.each(['json', 'console'] as const)('a %s line omits the credentials of a URL', (format) => {
+  const file = new SlowFile();
+  const logger = new Logger({ level: 'info', format, outputs: ['stderr'], open: () => file });
+  const url = 'http://ann:hunter2@proxy';
+  logger.prepareExit();
+  logger.log('warn', `cannot reach ${url}`, { url, urls: [url] });
+  expect(file.sync.join().match(/http:[^ "\t]*/g)).toEqual(Array(3).fill('http://...@proxy'));
+});

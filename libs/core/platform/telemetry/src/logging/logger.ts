@@ -1,5 +1,5 @@
 /** Filters log lines by level and writes them to each output. */
-import { type LogFields, type LogLevel, type LogValue, assert } from '@conclave/base';
+import { type LogFields, type LogLevel, type LogValue, assert, hideSecrets } from '@conclave/base';
 import { openOutput } from './log-output.js';
 import type { LogRotation } from './log-rotation.js';
 import { LogSink, type SinkFile } from './log-sink.js';
@@ -84,8 +84,9 @@ const LOG_LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'fata
 
 const TEXT_CHARS_MAX = 16 * 1024;
 
-function cut(text: string): string {
-  return text.length <= TEXT_CHARS_MAX ? text : `${text.slice(0, TEXT_CHARS_MAX)}...`;
+/** Every message and every string in a field passes through this function. */
+function loggable(text: string): string {
+  return hideSecrets(text.length <= TEXT_CHARS_MAX ? text : `${text.slice(0, TEXT_CHARS_MAX)}...`);
 }
 
 function jsonValue(value: LogValue): string {
@@ -93,7 +94,7 @@ function jsonValue(value: LogValue): string {
     case 'object':
       return value === null ? 'null' : `[${value.map(jsonValue).join(',')}]`;
     case 'string':
-      return JSON.stringify(cut(value));
+      return JSON.stringify(loggable(value));
     case 'bigint':
       return value.toString();
     case 'number':
@@ -130,9 +131,9 @@ function formatLine(
   const rest = jsonFields(fields);
   if (format === 'json') {
     const head = `{"level":"${level}","ts":"${ts}","caller":${JSON.stringify(caller)}`;
-    return `${head},"msg":${JSON.stringify(cut(message))}${rest}}\n`;
+    return `${head},"msg":${JSON.stringify(loggable(message))}${rest}}\n`;
   }
-  const text = cut(message).replaceAll('\n', '\\n');
+  const text = loggable(message).replaceAll('\n', '\\n');
   const tail = rest === '' ? '' : `\t{${rest.slice(1)}}`;
   return `${ts}\t${level}\t${caller}\t${text}${tail}\n`;
 }
