@@ -74,7 +74,7 @@ function NewToken({ onError }: ErrorProps): VNode {
     try {
       const response = await fetch(api, {
         method: 'POST',
-        body: JSON.stringify({ size, fixed: true }),
+        body: JSON.stringify({ size }),
       });
       const body = (await response.json()) as { token: string; error?: { message: string } };
       if (response.ok) location.assign(`${base}ui/${body.token}`);

@@ -43,8 +43,6 @@ export interface DiscoveryConfig extends LogConfig {
   readonly tokenTtlMs: number;
   /** The tokens to create at start-up, with their cluster sizes. */
   readonly initialTokens: ReadonlyMap<string, number>;
-  /** Whether `initialTokens` are created with a fixed size. */
-  readonly fixedSize: boolean;
   readonly tokensMax: number;
   readonly membersMax: number;
   readonly valueBytesMax: number;
@@ -97,7 +95,6 @@ function build(read: FlagReader<DiscoveryFlag>, problems: ConfigProblems): Disco
         return [token, /^\d{1,4}$/.test(size) ? Number(size) : 0];
       }),
     ),
-    fixedSize: read.bool('fixed-size'),
     tokensMax: read.number('max-tokens'),
     membersMax: read.number('max-members'),
     valueBytesMax: read.number('max-value-bytes'),

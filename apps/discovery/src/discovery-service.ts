@@ -135,11 +135,10 @@ export class DiscoveryService {
    * shares the backend. Retries while the backend is unavailable.
    */
   async #createTokens(): Promise<void> {
-    const { initialTokens, fixedSize: isFixed } = this.#config;
-    for (const [token, size] of initialTokens) {
+    for (const [token, size] of this.#config.initialTokens) {
       try {
-        const changed = await this.#store.createToken(token, size, { isInitial: true, isFixed });
-        const fields = { token: abbreviateToken(token), size, fixed: isFixed };
+        const changed = await this.#store.createToken(token, size, { isInitial: true });
+        const fields = { token: abbreviateToken(token), size };
         if (changed.ok) this.#telemetry.log('info', 'created initial token', fields);
         else if (changed.code !== 'token-exists') {
           throw new Error(`--initial-tokens: cannot create ${fields.token}: ${changed.code}`);

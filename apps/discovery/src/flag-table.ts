@@ -45,12 +45,6 @@ export const DISCOVERY_GROUPS = [
         'Comma-separated token=size pairs to create at start-up if they do not exist.',
       ],
       [
-        'fixed-size',
-        'bool',
-        false,
-        'Create --initial-tokens with a fixed size, beyond which a new member joins only with --grow-to. Existing tokens do not change.',
-      ],
-      [
         'shutdown-grace',
         'duration',
         '2s',

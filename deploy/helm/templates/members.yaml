@@ -36,8 +36,9 @@
         {{- if .Values.discovery.enabled }}
         {{- include "conclave.discoveryTokenEnv" . | nindent 8 }}
         {{- if not (hasKey ($values.flags | default dict) "grow-to") }}
-        {{- /* Scaling restarts no pod, so any size counts as intended. */}}
-        - { name: CONCLAVE_GROW_TO, value: "1000" }
+        - name: CONCLAVE_GROW_TO
+          valueFrom:
+            configMapKeyRef: { name: {{ include "conclave.name" . }}-membership, key: size }
         {{- end }}
         {{- if .Values.tls.enabled }}
         - { name: NODE_EXTRA_CA_CERTS, value: /etc/conclave/tls/ca.crt }

@@ -47,11 +47,3 @@ test.each(['deploy/compose/base.yml', 'deploy/three-hosts/compose.yml'])(
     expect(gateway.healthcheck.start_period).toBe(member.healthcheck.start_period);
   },
 );
-
-test.each([
-  'docker-compose.yml',
-  'deploy/compose/standalone.yml',
-  'deploy/three-hosts/compose.yml',
-])('%s does not fix the size of a token, whose cluster may have grown', (file) => {
-  expect(readText(ROOT, file)).not.toMatch(/fixed.size/i);
-});

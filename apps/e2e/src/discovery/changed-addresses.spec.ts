@@ -37,7 +37,7 @@ beforeEach(async () => {
   environment = new DiscoveryEnvironment();
   const [port] = (await freePorts(1)) as [number];
   await environment.startDiscovery(port);
-  const { body: url } = await httpGet(`http://127.0.0.1:${port}/new?size=3&fixed=true`);
+  const { body: url } = await httpGet(`http://127.0.0.1:${port}/new?size=3`);
   flags = [...AUTO_JOIN, '--discovery', url];
   original = await Promise.all(['m1', 'm2', 'm3'].map((name) => environment.reserve(name)));
   start(original);

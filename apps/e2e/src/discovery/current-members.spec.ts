@@ -144,7 +144,8 @@ test('a new gateway finds the cluster after its only initial member was replaced
   const first = await environment.startMember('conclave', 'first', flags);
   await waitUntilPublished('first');
   await withClient(first.clientUrl, ({ kv }) => kv.put('key', 'value'));
-  const second = await environment.startMember('conclave', 'second', flags);
+  const grown = [...flags, '--grow-to=2'];
+  const second = await environment.startMember('conclave', 'second', grown);
   const isVoter = async (): Promise<boolean> =>
     /, second, .*, false$/m.test((await conclavectl(first.clientUrl, ['member', 'list'])).stdout);
   await until('the new member is promoted', isVoter, WAIT_MS);
@@ -155,7 +156,7 @@ test('a new gateway finds the cluster after its only initial member was replaced
   await waitUntilPublished('second');
   expect(await valueAt(await startGateway(flags.slice(0, -1)))).toBe('value');
   // A further member can only find the cluster through the publication.
-  await healthy(await environment.startMember('conclave', 'third', flags), WAIT_MS);
+  await healthy(await environment.startMember('conclave', 'third', grown), WAIT_MS);
 });
 
 test('a cluster repairs a token that the service has lost, and reports a second cluster in it', async () => {

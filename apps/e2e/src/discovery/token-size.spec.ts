@@ -1,16 +1,13 @@
 /** A further member is started with the token of a running cluster. */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { AUTO_JOIN, PROMOTED, logged } from '../testing/cluster/auto-join.js';
-import { address, conclavectl, memberIds } from '../testing/cluster/membership.js';
-import {
-  DiscoveryEnvironment,
-  type JoiningMember,
-  http,
-} from '../testing/discovery/environment.js';
+import { memberIds } from '../testing/cluster/membership.js';
+import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/environment.js';
 import { freePorts } from '../testing/ports.js';
-import { healthy, until } from '../testing/process.js';
+import { healthy } from '../testing/process.js';
 
 const TOKEN = 'production';
-const OUTGROWN = 'more voting members than the size of its discovery token';
 
 let environment: DiscoveryEnvironment;
 let port: number;
@@ -23,8 +20,6 @@ afterEach(() => environment.stop());
 const v2Flags = (): string[] => [...AUTO_JOIN, '--discovery', `http://127.0.0.1:${port}/${TOKEN}`];
 const startService = (...flags: string[]) =>
   environment.startDiscovery(port, ['--initial-tokens', `${TOKEN}=1`, ...flags]);
-const doctor = async (member: JoiningMember) =>
-  (await conclavectl(address(member), ['doctor'])).stdout;
 
 async function start(name: string, flags: string[]): Promise<JoiningMember> {
   const member = await environment.startMember('conclave', name, flags);
@@ -40,20 +35,17 @@ async function expectWait(first: JoiningMember, flags: string[]): Promise<Joinin
   return extra;
 }
 
-test('a fixed size survives a restart of the service, and only --grow-to exceeds it', async () => {
-  await (await startService('--fixed-size')).stop('SIGTERM');
-  const service = await startService();
+test('a full token admits a further member only with --grow-to', async () => {
+  await startService();
   const first = await start('first', v2Flags());
   const extra = await expectWait(first, v2Flags());
   environment.restartMember('conclave', extra, [...v2Flags(), '--grow-to', '2']);
   await logged(extra, PROMOTED);
-  expect(await doctor(first)).not.toContain('token-outgrown');
-  expect(service.output).not.toContain('not in the catalogue');
 });
 
-test('a fixed size in a shared backend applies to v2 and v3 discovery', async () => {
+test('the size in a shared backend applies to v2 and v3 discovery', async () => {
   const backend = await start('backend', []);
-  await startService('--fixed-size', '--backend', backend.clientUrl);
+  await startService('--backend', backend.clientUrl);
   const first = await start('first', v2Flags());
   await expectWait(first, v2Flags());
   await expectWait(first, [
@@ -65,23 +57,21 @@ test('a fixed size in a shared backend applies to v2 and v3 discovery', async ()
   ]);
 });
 
-test('an existing token still admits members, which is reported, until it is created again', async () => {
-  await (await startService()).stop('SIGTERM');
-  await startService('--fixed-size');
+test('a cluster above the size of its token admits no new name, but replaces a member by its name', async () => {
+  await startService();
   const first = await start('first', v2Flags());
-  expect(await doctor(first)).not.toContain('token-outgrown');
-  await start('second', v2Flags());
-  await logged(first, OUTGROWN);
-  expect(await doctor(first)).toMatch(
-    /note token-outgrown: .* 1 voting member more .*first and second/,
-  );
+  const grown = [...v2Flags(), '--grow-to', '3'];
+  await logged(await start('second', grown), PROMOTED);
+  const lost = await start('third', grown);
+  await logged(lost, PROMOTED);
+  const extra = await environment.startMember('conclave', 'extra', v2Flags());
+  await logged(extra, 'already has 3 members');
+  const before = await memberIds(first.clientUrl);
 
-  const clusters = `http://127.0.0.1:${port}/v1/clusters`;
-  await http('DELETE', `${clusters}/${TOKEN}`);
-  await http('POST', clusters, JSON.stringify({ size: 2, fixed: true, token: TOKEN }));
-  await logged(
-    await environment.startMember('conclave', 'third', v2Flags()),
-    'restart it with --grow-to 3',
-  );
-  await until('the note ends', async () => !(await doctor(first)).includes('token-outgrown'));
+  await lost.process.stop('SIGKILL');
+  rmSync(join(environment.directory, lost.name), { recursive: true });
+  await logged(await environment.startMember('conclave', 'third', v2Flags()), PROMOTED);
+  const after = await memberIds(first.clientUrl);
+  expect([...after.keys()].sort()).toEqual(['first', 'second', 'third']);
+  expect(after.get('third')).not.toBe(before.get('third'));
 });

@@ -82,6 +82,7 @@ function startSecure(member: JoiningMember): JoiningMember {
   const flags = [
     '--auto-join',
     `--discovery=https://127.0.0.1:${port}/${TOKEN}`,
+    '--grow-to=5',
     `--peer-cert-file=${certificate.cert}`,
     `--peer-key-file=${certificate.key}`,
     `--peer-trusted-ca-file=${ca.cert}`,

@@ -70,7 +70,11 @@ async function untilReady({ host, metricsUrl }: Machine): Promise<void> {
 async function replaceOldest(launchesFirst = false): Promise<void> {
   const early = launchesFirst ? await launch() : null;
   if (early)
-    await until('the machine waits', () => early.host.log.includes('has a fixed size'), READY_MS);
+    await until(
+      'the machine waits',
+      () => early.host.log.includes('the discovery token is full'),
+      READY_MS,
+    );
   await group.shift()?.host.crash();
   const machine = early ?? (await launch());
   group.push(machine);

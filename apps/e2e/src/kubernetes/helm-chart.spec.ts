@@ -171,16 +171,16 @@ withHelm('the Job of a revision without TLS fails only if the cluster requires T
 });
 
 withHelm(
-  'the discovery token admits any number of pods, unless the values set a limit',
+  'the discovery token admits members.replicas pods, unless the values set a limit',
   async () => {
     const growTo = (objects: Record<string, Manifest>): Manifest =>
       containerOf(objects['StatefulSet/kv-conclave']).env.find(
         ({ name }: Manifest) => name === 'CONCLAVE_GROW_TO',
       );
     const discovery = { enabled: true };
-    const open = await render({ discovery });
-    expect(JSON.stringify(open)).not.toMatch(/fixed.size/i);
-    expect(Number(growTo(open).value)).toBeGreaterThan(9);
+    const five = await render({ discovery, members: { replicas: 5 } });
+    const { name, key } = growTo(five).valueFrom.configMapKeyRef;
+    expect(five[`ConfigMap/${name}`].data[key]).toBe('5');
     expect(
       growTo(await render({ discovery, members: { flags: { 'grow-to': 5 } } })),
     ).toBeUndefined();

@@ -45,7 +45,8 @@ testMethods('members bootstrap, rejoin and join through a %s', async (method) =>
   await healthy(initial, 60_000);
 
   await wipe({ ...victim, dataDir: join(environment.directory, victim.name) });
-  for (const member of [victim, added]) environment.restartMember('conclave', member, flags, env);
+  environment.restartMember('conclave', victim, flags, env);
+  environment.restartMember('conclave', added, [...flags, '--grow-to=4'], env);
   for (const member of [victim, added]) await logged(member, PROMOTED);
   await healthy(all, 60_000);
   expect([...(await memberIds(victim.clientUrl)).keys()].sort()).toEqual(all.map((m) => m.name));

@@ -152,7 +152,11 @@ describe.each([
     const service = startApp('discovery', [...flags, ...DISCOVERY_FLAGS]);
     running.push(service);
     await waitUntilServing(service, endpoint);
-    for (const [path, response] of Object.entries(saved.registry))
-      expect(JSON.parse((await httpGet(`http://${endpoint}${path}`)).body)).toMatchObject(response);
+    for (const [path, response] of Object.entries(saved.registry)) {
+      // Every token limits the size, so the field `fixed` of release 0.7.0 is gone.
+      const expected = Object.entries(response).filter(([name]) => name !== 'fixed');
+      const { body } = await httpGet(`http://${endpoint}${path}`);
+      expect(JSON.parse(body)).toMatchObject(Object.fromEntries(expected));
+    }
   });
 });

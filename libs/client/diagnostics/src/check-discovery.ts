@@ -1,15 +1,14 @@
 import { discoveryState, discoveryText, hasTokenConflict } from './discovery-state.js';
-import { type ClusterFacts, type Finding, memberDisplayName } from './facts.js';
-import { listOf, plural } from './wording.js';
+import { type ClusterFacts, type Finding } from './facts.js';
+import { plural } from './wording.js';
 
 /** A restart of the discovery service is not a problem. */
 const FAILING_MS = 60_000;
-const EXCESS_VOTERS = 'conclave_server_discovery_excess_voters';
 const IMPACT =
   'clients are not affected, but new members and gateways may not find the cluster, and the token may expire';
 
 export function checkDiscovery(facts: ClusterFacts): readonly Finding[] {
-  return [...checkConflict(facts), ...checkPublication(facts), ...checkGrowth(facts)];
+  return [...checkConflict(facts), ...checkPublication(facts)];
 }
 
 function checkPublication({ members, nowMs }: ClusterFacts): readonly Finding[] {
@@ -25,22 +24,6 @@ function checkPublication({ members, nowMs }: ClusterFacts): readonly Finding[] 
   if (nowMs - (found.sinceMs ?? 0) < FAILING_MS) return [];
   const cure = `read the error and the advice after "failed to publish the membership" in the log of ${found.leader}; if the service is no longer used, remove the discovery flags from all members`;
   return [{ level: 'warning', code: 'discovery-failing', ...common, cure }];
-}
-
-/** Only a note, because growing through a token is also the usual way to add a member. */
-function checkGrowth({ members }: ClusterFacts): readonly Finding[] {
-  const excess = Math.max(0, ...members.map(({ metrics }) => metrics?.value(EXCESS_VOTERS) ?? 0));
-  if (excess === 0) return [];
-  const voters = members.filter(({ member }) => !member.isLearner).map(memberDisplayName);
-  return [
-    {
-      level: 'note',
-      code: 'token-outgrown',
-      what: `the cluster has ${plural(excess, 'voting member')} more than the size of its discovery token: ${listOf(voters)}`,
-      why: 'a machine that was started with this token by mistake serves this data, and stopping it can lose the quorum',
-      cure: `remove any such member before you stop it. If all belong here, set --grow-to ${voters.length} on all members. To keep others out, see "Fix the size" in docs/guides/operators/discovery.md`,
-    },
-  ];
 }
 
 function checkConflict({ members }: ClusterFacts): readonly Finding[] {

@@ -169,7 +169,6 @@ export const CODES = [
   'token-conflict',
   'discovery-failing',
   'discovery-unpublished',
-  'token-outgrown',
   'many-leases',
   'many-watches',
   'slow-watches',

@@ -51,8 +51,6 @@ export interface Registration {
 /** The state of a token at one index. */
 export interface TokenState {
   readonly size: number;
-  /** Whether the key `_config/fixed` is `true`. A new member must then not grow the cluster beyond `size`. */
-  readonly isFixed?: boolean;
   /** In registration order. */
   readonly members: readonly Registration[];
   /** Null until a leader publishes. It is read before `members`, so it is never more recent. */

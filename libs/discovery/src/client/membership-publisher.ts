@@ -8,7 +8,7 @@
 import type { Clock, Probe } from '@conclave/base';
 import { Sleeper } from '../sleeper.js';
 import type { ClusterMembership } from '../published-cluster.js';
-import { DiscoveryError, DiscoveryUnavailable, type TokenClient, type TokenState } from './join.js';
+import { DiscoveryError, DiscoveryUnavailable, type TokenClient } from './join.js';
 import {
   type PublishOutcome,
   type PublishPorts,
@@ -21,8 +21,6 @@ export interface MembershipPublisherPorts extends Omit<PublishPorts, 'wallMs'> {
   readonly probe: Probe;
   /** Creates a client, which is used until a request fails. It may throw. */
   connect(): TokenClient;
-  /** Called after each of the leader's reads of the whole token. */
-  observed?(state: TokenState): void;
   /**
    * Returns null unless this member is the leader. The member list must be a new object after each
    * change.
@@ -176,7 +174,6 @@ export class MembershipPublisher {
     if (verified !== null && (await client.readPublication?.())?.value === verified)
       return 'unchanged';
     const state = await client.read();
-    this.#ports.observed?.(state);
     const value = state.publication?.value;
     if (value === verified) return 'unchanged';
     const outcome = await publishMembership(client, state, renew, ports);

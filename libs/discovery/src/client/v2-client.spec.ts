@@ -43,30 +43,6 @@ describe('the v2 client', () => {
     ]);
   });
 
-  test.each([
-    ['/new?size=3&fixed=true', '', true],
-    ['/new?size=3', '', false],
-    ['/v1/clusters', '{"size":3,"fixed":true}', true],
-    ['/v1/clusters', '{"size":3}', false],
-  ])('reads whether the token of %s %s has a fixed size', async (path, body, isFixed) => {
-    const { body: created } = await service.request('POST', path, body);
-    const url = body === '' ? created : JSON.parse(created).url;
-    expect(await client(url).publish('{}', 0)).toBe(true);
-    for (const method of ['PUT', 'DELETE']) {
-      const key = `${new URL(url).pathname}/_config/fixed`;
-      expect((await service.request(method, key, `value=${!isFixed}`)).status).toBe(400);
-    }
-    expect(await client(url).read()).toMatchObject({ size: 3, isFixed });
-  });
-
-  test.each([
-    ['/new?fixed=yes', ''],
-    ['/v1/clusters?fixed=1', ''],
-    ['/v1/clusters', '{"fixed":"true"}'],
-  ])('%s %s creates no token', async (path, body) => {
-    expect((await service.request('POST', path, body)).status).toBe(400);
-  });
-
   test('sends all requests through a proxy in absolute form', async () => {
     const seen: string[] = [];
     const proxy = createServer((incoming: IncomingMessage, response) => {

@@ -67,7 +67,6 @@ export class V2TokenClient implements TokenClient {
     const text = sized.event.node.value;
     const size = /^\d{1,9}$/.test(text) ? Number(text) : 0;
     if (size === 0) throw new DiscoveryError('bad-size');
-    const isFixed = (await this.#getOptional('/_config/fixed'))?.value === 'true';
     const publication = await this.readPublication();
     const listed = await this.#get('', true);
     if ('errorCode' in listed.event) throw new DiscoveryError('size-not-found');
@@ -76,7 +75,7 @@ export class V2TokenClient implements TokenClient {
     const members: Registration[] = nodes
       .map(({ key, value }) => ({ id: key.slice(key.lastIndexOf('/') + 1), value }))
       .filter(({ id }) => id !== '_config');
-    return { size, isFixed, members, publication, index: listed.etcdIndex };
+    return { size, members, publication, index: listed.etcdIndex };
   }
 
   async register(id: string, value: string): Promise<'registered' | 'exists'> {

@@ -3,7 +3,6 @@
  * with any etcd v3 cluster, including the backend of `conclave-discovery --backend`.
  *
  *     /_etcd/registry/<token>/_config/size    a decimal number, written by the operator
- *     /_etcd/registry/<token>/_config/fixed   `true` if the size is fixed, written by the operator
  *     /_etcd/registry/<token>/_config/cluster the membership, written by the leader
  *     /_etcd/registry/<token>/members/<id>    name=url[,name=url]
  */
@@ -53,9 +52,6 @@ export class V3TokenClient implements TokenClient {
     const shown = row.text();
     const size = /^\d{1,9}$/.test(shown) ? Number(shown) : 0;
     if (size === 0) throw new DiscoveryError('bad-size');
-    const fixed = await withErrorMapping(() =>
-      kv.get(`${this.#root}/_config/fixed`).catch(unlessDenied),
-    );
     const published = await withErrorMapping(() => kv.get(`${this.#root}/_config/cluster`));
     const root = registrationKey(this.#token, '');
     const sort = { by: 'createRevision' } as const;
@@ -69,7 +65,6 @@ export class V3TokenClient implements TokenClient {
     const publication = published && publicationOf(published);
     return {
       size,
-      isFixed: fixed?.text() === 'true',
       members,
       publication,
       index: listed.revision,
@@ -108,12 +103,6 @@ export class V3TokenClient implements TokenClient {
   close(): void {
     this.#client.close();
   }
-}
-
-/** A role that lists the token's keys one by one may omit `_config/fixed`. */
-function unlessDenied(error: unknown): null {
-  if (error instanceof ClientError && error.code === 'permission-denied') return null;
-  throw error;
 }
 
 /** A compaction ends the wait like a change, because the caller then reads the token again. */

@@ -7,7 +7,6 @@ import { MembershipPublisher, combinedStatus } from '../client/membership-publis
 import type { ClusterMembership } from '../published-cluster.js';
 import { watchFirstQuorum } from './first-quorum.js';
 import { type TokenBootstrap, servicesOf, tokenClient, usesToken } from './token-access.js';
-import { GrowthReport } from './token-size.js';
 
 const READ_TIMEOUT_MS = 5_000;
 
@@ -18,21 +17,16 @@ export function attachDiscovery({
   telemetry,
 }: AssembledNode): NodeAttachment {
   const { bootstrap } = config;
-  const growth = new GrowthReport(config, telemetry);
   const stopWatching = watchFirstQuorum(replica, bootstrap, telemetry);
   let publishers: readonly MembershipPublisher[] = [];
   return {
     serving() {
       stopWatching();
       if (!usesToken(bootstrap)) return;
-      publishers = servicesOf(bootstrap).map((one) =>
-        startPublisher(one, replica, telemetry, growth),
-      );
+      publishers = servicesOf(bootstrap).map((one) => startPublisher(one, replica, telemetry));
       replica.onLeaderChange(() => publishers.forEach((one) => one.leaderChanged()));
     },
     collectMetrics() {
-      const members = replica.isLeader ? replica.machine.members : [];
-      growth.update(members.filter(({ isLearner }) => !isLearner).map(({ name }) => name));
       const idle = { static: 'unused', srv: 'dns', v2: 'follower', v3: 'follower' } as const;
       const status = combinedStatus(publishers.map((one) => one.status)) ?? {
         state: idle[bootstrap.type],
@@ -56,13 +50,11 @@ function startPublisher(
   bootstrap: TokenBootstrap,
   replica: Replica,
   probe: Probe,
-  growth: GrowthReport,
 ): MembershipPublisher {
   return new MembershipPublisher({
     clock: replica.clock,
     probe,
     connect: () => tokenClient(bootstrap),
-    observed: (state) => growth.observe(state),
     leadership: () =>
       replica.isLeader
         ? {

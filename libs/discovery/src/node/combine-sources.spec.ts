@@ -31,7 +31,7 @@ test('publishing fails if no service is reachable, or if any has another problem
   expect(combinedStatus([published, conflict])).toBe(conflict);
 });
 
-test('the size is fixed if any service fixes it', async () => {
+test('the limit of any service applies', async () => {
   expect(await resolve(PUBLISHED, { ...FULL, votersMax: 3 })).toEqual({
     ...PUBLISHED,
     votersMax: 3,

@@ -17,7 +17,7 @@ export function combineSources(sources: readonly MemberSource[]): MemberSource {
         found.find(({ publishedId }) => publishedId !== undefined) ??
         found.find(({ isComplete }) => isComplete) ??
         found[0];
-      // The size is fixed even if only one service has that setting.
+      // If the services disagree about the size, the smallest applies.
       const limits = found.flatMap(({ votersMax }) => votersMax ?? []);
       if (best !== undefined)
         return limits.length === 0 ? best : { ...best, votersMax: Math.min(...limits) };

@@ -29,7 +29,6 @@ import { type SrvPorts, type SrvQuery, srvCluster } from '../client/srv-records.
 import { type NamedUrls, abbreviateToken, registrationOf } from '../names.js';
 import { parsePublishedCluster } from '../published-cluster.js';
 import { combineSources } from './combine-sources.js';
-import { intendedSize } from './token-size.js';
 import {
   type TokenBootstrap,
   commandOf,
@@ -115,8 +114,8 @@ function tokenSource(
       const mayRegister = config.initialClusterState === 'new' && !isDryRun;
       client ??= tokenClient(bootstrap);
       const state = await (mayRegister ? registerIfNeeded(client, self) : client.read());
-      const found = tokenCandidates(state, ownUrls(config), token);
-      return state.isFixed ? { ...found, votersMax: intendedSize(state, config) } : found;
+      const votersMax = Math.max(state.size, config.autoJoin?.growTo ?? 0);
+      return { ...tokenCandidates(state, ownUrls(config), token), votersMax };
     } catch (error) {
       if (error instanceof DiscoveryError && !hasAdvised) {
         hasAdvised = true;
@@ -218,7 +217,7 @@ function logAdvice(error: DiscoveryError, config: NodeConfig, probe: Probe): voi
       ...token,
       advice:
         "if the cluster exists, compare the token with the other members'; for a new cluster, " +
-        'create a token with GET /new?size=N&fixed=true on the discovery service and pass the returned URL to every ' +
+        'create a token with GET /new?size=N on the discovery service and pass the returned URL to every ' +
         'member; for v3 discovery, set the key /_etcd/registry/TOKEN/_config/size to the cluster size',
     });
     return;

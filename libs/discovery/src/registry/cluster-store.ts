@@ -2,7 +2,6 @@
  * A `RegistryStore` in an etcd v3 cluster, which several discovery services can share.
  *
  *     <prefix>/<token>/_config/size      "3"
- *     <prefix>/<token>/_config/fixed     "true", if the size is fixed
  *     <prefix>/<token>/_config/conclave  {"createdMs":…,"expiresMs":…}
  *     <prefix>/<token>/_config/removed   written when a member is removed
  *     <prefix>/<token>/_config/cluster   the membership that the leader published
@@ -108,7 +107,7 @@ export class ClusterStore implements RegistryStore {
   async createToken(
     token: string,
     size: number,
-    { isInitial, isFixed }: TokenOptions = {},
+    { isInitial }: TokenOptions = {},
   ): Promise<RegistryChange> {
     const { count, revision } = await withErrorMapping(() => {
       const { kv } = this.#ports.client;
@@ -126,7 +125,6 @@ export class ClusterStore implements RegistryStore {
       [when(sizeKey).isMissing()],
       [
         put(sizeKey, String(size), { lease }),
-        ...(isFixed ? [put(this.#key(token, '_config/fixed'), 'true', { lease })] : []),
         put(this.#key(token, '_config/conclave'), JSON.stringify(times), { lease }),
         put(`${this.#prefix}_tokens/${token}`, '', { lease }),
       ],
@@ -226,7 +224,6 @@ export class ClusterStore implements RegistryStore {
     const index = found.revision;
     let size = 0;
     let sizeIndex = 0;
-    let isFixed = false;
     let lease = 0n;
     let removedIndex = 0;
     let times: Times = { createdMs: null, expiresMs: null };
@@ -239,7 +236,6 @@ export class ClusterStore implements RegistryStore {
         sizeIndex = row.revision;
         lease = row.lease;
       } else if (name === '_config/conclave') times = parseTimes(row.text());
-      else if (name === '_config/fixed') isFixed = row.text() === 'true';
       else if (name === '_config/removed') removedIndex = row.revision;
       else if (name === '_config/cluster') publication = publicationOf(row);
       else if (name.startsWith('members/')) {
@@ -253,7 +249,7 @@ export class ClusterStore implements RegistryStore {
     times = renewedTimes(times, publication);
     return {
       index,
-      record: { token, size, sizeIndex, isFixed, ...times, removedIndex, members, publication },
+      record: { token, size, sizeIndex, ...times, removedIndex, members, publication },
       lease,
     };
   }

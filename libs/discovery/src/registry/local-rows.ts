@@ -6,7 +6,7 @@
  *     m/<token>/<id>    {"value":"n1=http://10.0.0.1:2380","createdIndex":5,"modifiedIndex":5}
  *
  * A token row may also have a `publication`, with the fields of a member row. Publishing extends
- * `ttlMs`. The row of a token with a fixed size has `"isFixed":true`.
+ * `ttlMs`.
  */
 import { ConclaveError, decodeUtf8, encodeUtf8 } from '@conclave/base';
 
@@ -24,7 +24,6 @@ export interface TokenRow {
   readonly createdMs: number;
   readonly ttlMs: number;
   readonly removedIndex: number;
-  readonly isFixed?: true | undefined;
   readonly publication?: MemberRow | undefined;
 }
 
@@ -98,7 +97,6 @@ export function decodeToken(key: string, bytes: Uint8Array): TokenRow {
     createdMs: numberOf(key, row, 'createdMs'),
     ttlMs: numberOf(key, row, 'ttlMs'),
     removedIndex: numberOf(key, row, 'removedIndex'),
-    isFixed: row['isFixed'] === true || undefined,
     publication: publication === undefined ? undefined : valueRow(key, objectOf(key, publication)),
   };
 }

@@ -126,14 +126,13 @@ export class LocalStore implements RegistryStore {
     const members = [...found.members.values()].sort((a, b) => a.createdIndex - b.createdIndex);
     const expiresMs = ttlMs === 0 ? null : createdMs + ttlMs;
     const record = { token, size, sizeIndex, createdMs, expiresMs, removedIndex, members };
-    const isFixed = found.row.isFixed === true;
-    return Promise.resolve({ index: this.#index, record: { ...record, isFixed, publication } });
+    return Promise.resolve({ index: this.#index, record: { ...record, publication } });
   }
 
   createToken(
     token: string,
     size: number,
-    { isInitial, isFixed }: TokenOptions = {},
+    { isInitial }: TokenOptions = {},
   ): Promise<RegistryChange> {
     return this.#change(token, () => {
       if (this.#find(token) !== null) return 'token-exists';
@@ -147,7 +146,6 @@ export class LocalStore implements RegistryStore {
         createdMs,
         ttlMs,
         removedIndex: 0,
-        isFixed: isFixed || undefined,
       };
       const ops: EngineOp[] = [{ type: 'put', key: tokenKey(token), value: encodeRow(row) }];
       // Delete the members of an expired token with the same name.

@@ -23,8 +23,6 @@ export interface TokenRecord {
   /** The initial number of members. */
   readonly size: number;
   readonly sizeIndex: number;
-  /** Whether a new member must not grow the cluster beyond `size`. It never changes. */
-  readonly isFixed: boolean;
   /** Null if unknown, as for a token that an operator wrote directly to the backend. */
   readonly createdMs: number | null;
   /** Null if the token never expires. */
@@ -37,7 +35,6 @@ export interface TokenRecord {
 }
 
 export interface TokenOptions {
-  readonly isFixed?: boolean;
   /** A token of `--initial-tokens` is created even if the store has reached its limit. */
   readonly isInitial?: boolean;
 }

@@ -1,7 +1,7 @@
 /**
  * The discovery service's HTTP handler: routing, rate limits, error handling and shutdown.
  *
- *     GET|PUT|POST /new?size=N       creates a token and returns its URL as text; accepts `&fixed=true`
+ *     GET|PUT|POST /new?size=N       creates a token and returns its URL as text
  *     /TOKEN…                        v2 keys, for etcd's discovery client
  *     /v1/clusters…                  the JSON API
  *     / and /ui/TOKEN                the web page
@@ -24,7 +24,7 @@ import { isToken } from '../names.js';
 import { type RegistryStore, StoreError } from '../registry/registry-store.js';
 import { AddressLimiter } from './address-limiter.js';
 import { type HttpRequest, beginSpan, endSpan, readRequest } from './http-request.js';
-import { JsonApi, fixedParameter, sendJsonError } from './json-api.js';
+import { JsonApi, sendJsonError } from './json-api.js';
 import { PendingWaits } from './pending-waits.js';
 import { RegistryKeys, pathOf, v2Target } from './registry-keys.js';
 
@@ -238,24 +238,19 @@ export class DiscoveryHttp {
       sendText(response, 400, `size must be between 1 and ${clusterSizeMax}`);
       return;
     }
-    const isFixed = fixedParameter(request);
-    if (isFixed === null) {
-      sendText(response, 400, 'fixed must be true or false');
-      return;
-    }
     if (!this.#mayCreate(request)) {
       response.setHeader('Retry-After', '60');
       sendText(response, 429, 'too many tokens created from this address');
       return;
     }
     const token = newToken();
-    const changed = await this.#ports.store.createToken(token, size, { isFixed });
+    const changed = await this.#ports.store.createToken(token, size);
     if (!changed.ok) {
       this.#ports.probe.log('warn', 'failed to create discovery token', { reason: changed.code });
       sendText(response, 400, 'unable to generate token');
       return;
     }
-    this.#ports.probe.log('info', 'created discovery token', { size, fixed: isFixed });
+    this.#ports.probe.log('info', 'created discovery token', { size });
     response.writeHead(200, { 'Content-Type': 'text/plain; charset=utf-8' });
     response.end(this.#urlOf(token, request));
   }

@@ -1,7 +1,7 @@
 /**
  * The JSON API of the discovery service.
  *
- *     POST   /v1/clusters                   {"size":3}, optionally with "token" and "fixed" -> 201, cluster
+ *     POST   /v1/clusters                   {"size":3}, optionally with "token" -> 201, cluster
  *     GET    /v1/clusters/TOKEN             -> 200, cluster
  *     GET    /v1/clusters/TOKEN/events      -> a server-sent event after each change
  *     DELETE /v1/clusters/TOKEN             -> 204
@@ -72,7 +72,6 @@ function clusterJson(view: TokenView, url: string): Record<string, unknown> | nu
     token: record.token,
     url,
     size: record.size,
-    fixed: record.isFixed,
     registered: members.length,
     isComplete,
     initialCluster: isComplete ? initialMembers.map((m) => m.value).join(',') : null,
@@ -137,7 +136,7 @@ export class JsonApi {
       sendJsonError(response, 400, 'bad-request', text);
       return;
     }
-    const { size, isFixed } = wanted;
+    const { size } = wanted;
     const { clusterSizeMax } = this.#options;
     if (!Number.isInteger(size) || size < 1 || size > clusterSizeMax) {
       const text = `size must be an integer between 1 and ${clusterSizeMax}`;
@@ -157,7 +156,7 @@ export class JsonApi {
       return;
     }
     const token = wanted.token ?? this.#options.newToken();
-    const changed = await this.#store.createToken(token, size, { isFixed });
+    const changed = await this.#store.createToken(token, size);
     if (!changed.ok) {
       sendRejection(response, changed.code);
       return;
@@ -233,20 +232,10 @@ function notAllowed(response: ServerResponse, allow: string): void {
   sendJsonError(response, 405, 'method-not-allowed', `method not allowed; use ${allow}`);
 }
 
-/** Returns null if the parameter `fixed` is invalid, so that a typo does not create an unprotected token. */
-export function fixedParameter({ query, form }: HttpRequest): boolean | null {
-  const text = query.get('fixed') ?? form?.get('fixed') ?? 'false';
-  return text === 'true' || text === 'false' ? text === 'true' : null;
-}
-
-function parseCreateRequest(
-  request: HttpRequest,
-): { size: number; token: string | null; isFixed: boolean } | null {
+function parseCreateRequest(request: HttpRequest): { size: number; token: string | null } | null {
   if (request.body === '') {
     const size = request.query.get('size') ?? '3';
-    const isFixed = fixedParameter(request);
-    if (isFixed === null) return null;
-    return { size: /^\d{1,9}$/.test(size) ? Number(size) : Number.NaN, token: null, isFixed };
+    return { size: /^\d{1,9}$/.test(size) ? Number(size) : Number.NaN, token: null };
   }
   let parsed: unknown;
   try {
@@ -255,8 +244,7 @@ function parseCreateRequest(
     return null;
   }
   if (typeof parsed !== 'object' || parsed === null) return null;
-  const { size = 3, token = null, fixed = false } = parsed as Record<string, unknown>;
-  if (typeof fixed !== 'boolean') return null;
+  const { size = 3, token = null } = parsed as Record<string, unknown>;
   if (token !== null && typeof token !== 'string') return null;
-  return { size: typeof size === 'number' ? size : Number.NaN, token, isFixed: fixed };
+  return { size: typeof size === 'number' ? size : Number.NaN, token };
 }

@@ -7,7 +7,7 @@
  *   service loses no events.
  * - Removing a member produces no event on the token, because etcd would count it as another
  *   member. A waiting client gets 503 instead, which makes it list the members again.
- * - The size of a token cannot be changed, and `_config/fixed` is read-only.
+ * - The size of a token cannot be changed.
  * - `_config/cluster`, the published membership, accepts only conditional writes.
  */
 import {
@@ -31,7 +31,6 @@ import type { PendingWaits } from './pending-waits.js';
 import {
   type V2Event,
   earliest,
-  fixedNode,
   memberNode,
   memberPath,
   publicationNode,
@@ -44,7 +43,7 @@ import {
 
 /** The resource that a registry path refers to. */
 export type V2Target =
-  | { readonly type: 'token' | 'config' | 'size' | 'fixed' | 'publication'; readonly token: string }
+  | { readonly type: 'token' | 'config' | 'size' | 'publication'; readonly token: string }
   | { readonly type: 'member'; readonly token: string; readonly id: string };
 
 export interface RegistryKeysLimits {
@@ -83,7 +82,7 @@ export function v2Target(path: string): V2Target | null {
   if (first === '_config') {
     if (second === undefined) return { type: 'config', token };
     if (second === 'cluster') return { type: 'publication', token };
-    return second === 'size' || second === 'fixed' ? { type: second, token } : null;
+    return second === 'size' ? { type: second, token } : null;
   }
   return second === undefined && isMemberId(first) ? { type: 'member', token, id: first } : null;
 }
@@ -92,7 +91,6 @@ const PATHS = {
   token: '',
   config: '/_config',
   size: '/_config/size',
-  fixed: '/_config/fixed',
   publication: '/_config/cluster',
 };
 
@@ -260,7 +258,7 @@ export class RegistryKeys implements CallHandler {
     }
     if (target.type !== 'member') {
       const { index } = await this.#store.read(target.token);
-      reply.fail(target.type === 'fixed' ? ROOT_IS_READ_ONLY : NOT_A_FILE, pathOf(target), index);
+      reply.fail(NOT_A_FILE, pathOf(target), index);
       return;
     }
     const { valueBytesMax } = this.#limits;
@@ -329,7 +327,7 @@ export class RegistryKeys implements CallHandler {
 
   async #delete(target: V2Target, request: V2Request, reply: KeyCall): Promise<void> {
     const { token } = target;
-    const isOurs = target.type === 'size' || target.type === 'fixed' || target.type === 'config';
+    const isOurs = target.type === 'size' || target.type === 'config';
     if (isOurs || (target.type === 'token' && !request.recursive)) {
       const { index } = await this.#store.read(token);
       reply.fail(isOurs ? ROOT_IS_READ_ONLY : NOT_A_FILE, pathOf(target), index);
@@ -380,16 +378,12 @@ function nodeOf(target: V2Target, { record }: TokenView): V2Event['node'] | null
       return tokenNode(record);
     case 'size':
       return sizeNode(record);
-    case 'fixed':
-      return fixedNode(record);
     case 'publication':
       return publicationNode(record);
     case 'config': {
       const index = record.sizeIndex;
       const key = pathOf(target);
-      const nodes = [sizeNode(record), fixedNode(record), publicationNode(record)].filter(
-        (node) => node !== null,
-      );
+      const nodes = [sizeNode(record), publicationNode(record)].filter((node) => node !== null);
       return { key, dir: true, nodes, modifiedIndex: index, createdIndex: index };
     }
     case 'member': {
@@ -429,10 +423,6 @@ function eventFrom(
     case 'publication': {
       const node = publicationNode(record);
       return node !== null && node.modifiedIndex >= from ? { action: 'set', node } : null;
-    }
-    case 'fixed': {
-      const node = fixedNode(record);
-      return node !== null && sizeIndex >= from ? { action: 'create', node } : null;
     }
     case 'config':
     case 'size':

@@ -61,11 +61,6 @@ export function sizeNode(record: TokenRecord): V2Node {
   return { key: sizePath(record.token), value, modifiedIndex: index, createdIndex: index };
 }
 
-export function fixedNode({ token, isFixed, sizeIndex: index }: TokenRecord): V2Node | null {
-  const key = `${REGISTRY}/${token}/_config/fixed`;
-  return isFixed ? { key, value: 'true', modifiedIndex: index, createdIndex: index } : null;
-}
-
 /** Returns the first event for these members at or after index `from`, or null. */
 export function earliest(
   token: string,

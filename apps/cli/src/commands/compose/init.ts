@@ -113,8 +113,6 @@ async function writeFiles({ directory, hosts, image }: InitOptions, deploy: stri
       `CONCLAVE_IMAGE=${image}`,
       `CONCLAVE_TOKEN=${newSecret()}`,
       `CONCLAVE_DISCOVERY=${urls.join()}`,
-      '# A fourth host joins only if CONCLAVE_GROW_TO is the new number of hosts.',
-      'CONCLAVE_DISCOVERY_FIXED_SIZE=true',
       `CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS=auto,${hosts.map((host) => `https://${host}:2379`).join()}`,
       '# Keeps 100 MB of logs for each container. An empty value selects the default of your Docker engine.',
       'LOG_DRIVER=local',

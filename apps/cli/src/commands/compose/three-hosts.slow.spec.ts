@@ -43,10 +43,6 @@ test('init refuses a directory that is removed with the container', () => {
   expect(check('/data/conclave', volume('named'))).not.toThrow();
 });
 
-test('init fixes the size of the token in .env, which an upgrade does not replace', () => {
-  expect(read('project', '.env')).toMatch(/^CONCLAVE_DISCOVERY_FIXED_SIZE=true$/m);
-});
-
 test('init never replaces a directory', async () => {
   const key = read('project', 'pki', 'ca.key');
   await expect(initDeployment(readInit([at('project'), ...ARGS]), DEPLOY)).rejects.toThrow(

@@ -158,7 +158,7 @@ async function seed(): Promise<SavedCluster['registry']> {
   await healthy({ name: 'discovery', clientUrl: url, process: service });
   const create = async (query: string) =>
     new URL((await httpGet(`${url}/new?${query}`)).body).pathname;
-  const [used, open] = [await create('size=1'), await create('size=3&fixed=true')];
+  const [used, open] = [await create('size=1'), await create('size=3')];
   await fetch(`${url}${open}/a1?value=a=http://127.0.0.1:1`, { method: 'PUT' });
 
   const addresses = memberAddressFlags({ name: 'seed', dataDir: at('seed'), clientUrl, peerUrl });

@@ -58,10 +58,6 @@ export const SERVER_METRICS = [
     'Unix time since which this leader has failed to publish the membership to the discovery token, or 0.',
   ),
   gauge(
-    'conclave_server_discovery_excess_voters',
-    'Voting members beyond both --grow-to and the size of the discovery token. 0 on followers, and if that size is fixed.',
-  ),
-  gauge(
     'conclave_server_discovery_token_conflict',
     'Whether another cluster has published to the discovery token of this one. 0 on followers.',
   ),

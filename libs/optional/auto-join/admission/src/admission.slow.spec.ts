@@ -386,11 +386,11 @@ describe('a standby', () => {
   });
 });
 
-describe('a discovery token with a fixed size', () => {
-  const FIXED = { configured: { votersMax: 3 } };
+describe('the size of a discovery token', () => {
+  const LIMITED = { configured: { votersMax: 3 } };
 
   test('a member that replaces no other waits, and joins with a higher limit', () => {
-    const host = cluster.start(4, FIXED);
+    const host = cluster.start(4, LIMITED);
     cluster.advance(10_000);
     expect(cluster.names).toEqual(THREE);
     expect(host.reason).toContain('--grow-to 4');
@@ -406,7 +406,7 @@ describe('a discovery token with a fixed size', () => {
   });
 
   test('a standby joins, and takes no place', () => {
-    cluster.start(4, { ...FIXED, standby: true, settings: { standby: true } });
+    cluster.start(4, { ...LIMITED, standby: true, settings: { standby: true } });
     cluster.until(() => cluster.names.includes('m4*'));
     cluster.start(5, { configured: { votersMax: 4 } });
     cluster.untilVoting(5);
@@ -414,10 +414,10 @@ describe('a discovery token with a fixed size', () => {
 
   test('a waiting member does not take the place of a slow replacement', () => {
     const number = follower();
-    cluster.start(4, FIXED);
+    cluster.start(4, LIMITED);
     cluster.route = (from, _to, { type }) => (from.number === number && type === 'add' ? 5_000 : 1);
     cluster.wipe(number);
-    cluster.start(number, FIXED);
+    cluster.start(number, LIMITED);
     cluster.untilVoting(number);
     cluster.advance(10_000);
     expect(cluster.names).toEqual(THREE);
@@ -427,17 +427,17 @@ describe('a discovery token with a fixed size', () => {
     const number = follower();
     cluster.route = (from, _to, { type }) => (from.number === number && type === 'add' ? 5_000 : 1);
     cluster.wipe(number);
-    cluster.start(number, FIXED);
+    cluster.start(number, LIMITED);
     cluster.until(() => cluster.names.length === 2);
     cluster.crash(number);
-    const host = cluster.start(4, FIXED);
+    const host = cluster.start(4, LIMITED);
     cluster.until(() => host.votes, 60_000);
   });
 
   test('with --replace-dead-after, a member that starts early waits for a dead one', () => {
     cluster = JoinCluster.running(3, 20_000);
     const number = follower();
-    const host = cluster.start(4, FIXED);
+    const host = cluster.start(4, LIMITED);
     cluster.crash(number);
     cluster.advance(10_000);
     cluster.start(number);
@@ -451,7 +451,7 @@ describe('a discovery token with a fixed size', () => {
   test.each([5, 6])('host %d replaces a member of a cluster that is above the size', (number) => {
     cluster = JoinCluster.running(5, 6_000);
     cluster.wipe(5);
-    const host = cluster.start(number, FIXED);
+    const host = cluster.start(number, LIMITED);
     cluster.until(() => host.votes, 60_000);
     expect(cluster.names).toEqual([...THREE, 'm4', `m${number}`]);
   });

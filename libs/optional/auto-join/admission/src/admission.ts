@@ -134,7 +134,7 @@ export class Admission {
     // A new member that died before its promotion would otherwise block all later ones.
     const replaced =
       predecessor ?? expired.find((m) => m.isLearner) ?? (isFull ? expired[0] : undefined);
-    if (isFull && replaced === undefined) return respond(wait(this.#explainFull(request)));
+    if (isFull && replaced === undefined) return respond(wait(this.#explainFull()));
     const obstacle = this.#checkDead(predecessor) ?? this.#checkLearnerLimit(replaced);
     if (obstacle !== null) respond(wait(obstacle));
     else if (replaced === undefined) this.#add({ ...request, memberId, peerURLs }, respond);
@@ -149,7 +149,7 @@ export class Admission {
     }
   }
 
-  /** Whether adding the applicant without a removal would exceed the fixed size of its discovery token. */
+  /** Whether adding the applicant without a removal would exceed the size of its discovery token. */
   #isFull({ name, votersMax, staysLearner }: AddRequest): boolean {
     if (votersMax === undefined || staysLearner || this.#reservations.has(name)) return false;
     return this.#futureVoters() >= votersMax;
@@ -161,12 +161,12 @@ export class Admission {
     return members.filter((member) => !isPermanentLearner(member)).length + this.#reservations.size;
   }
 
-  #explainFull({ votersMax }: AddRequest): string {
+  #explainFull(): string {
     const replacing = this.#ports.replaceDeadMs
       ? 'It replaces a member once that has been unreachable for --replace-dead-after'
       : 'To replace a dead member, use its --name, or remove it with `conclavectl member remove`';
     return (
-      `the discovery token has a fixed size, and the cluster already has its ${votersMax} members. If this member ` +
+      `the discovery token is full: the cluster already has ${this.#futureVoters()} members. If this member ` +
       'is meant for another cluster, give it a new token. To add it to this one, restart it with ' +
       `--grow-to ${this.#futureVoters() + 1}. ${replacing}`
     );

@@ -57,8 +57,8 @@ export const CLUSTERING = defineFlags([
     'duration',
     '0s',
     'With --auto-join, remove a voting member that has been unreachable for this long once a new ' +
-      'member of any name has caught up. If the discovery token has a fixed size and the cluster is ' +
-      'full, the removal comes first. 0 disables it. Set it on every member. It also replaces the ' +
+      'member of any name has caught up. If the cluster has the size of its discovery ' +
+      'token, the removal comes first. 0 disables it. Set it on every member. It also replaces the ' +
       '15 minutes for which a host with a duplicate --name waits.',
   ],
   [
@@ -66,7 +66,7 @@ export const CLUSTERING = defineFlags([
     'uint',
     0,
     'With --auto-join, the number of voting members that the cluster should have, if that is more than the ' +
-      'size of its discovery token. If that size is fixed, a new member needs this flag to exceed it.',
+      'size of its discovery token. A new member needs this flag to exceed that size.',
   ],
   [
     'advertise-client-urls',

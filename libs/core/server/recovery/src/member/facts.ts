@@ -105,7 +105,7 @@ export interface ConfiguredMembers<T = ConfiguredMember> {
   readonly source?: 'flags' | 'dns' | 'token';
   /** The cluster that has published `members` to the discovery token, if any. */
   readonly publishedId?: bigint | null;
-  /** Set if the discovery token has a fixed size. See `AddRequest`. */
+  /** The size of the discovery token, or `--grow-to`. See `AddRequest`. */
   readonly votersMax?: number | undefined;
   /** Why this member cannot bootstrap from the token's registrations, and how to continue. */
   readonly obstacle?: { readonly reason: string; readonly advice: string } | null;
