@@ -96,7 +96,15 @@ class Client:
         self._offset_ms: int | None = None
         self._fixed_login, self._login_file = settings.get("LOGIN", ""), settings.get("LOGIN_FILE")
         self._was_accepted = False
-        self._login()
+        if any("@" in url for url in urls):
+            raise ValueError("ENDPOINTS must not contain credentials; set LOGIN instead")
+        if self._login() and (settings.get("CA_FILE") or settings.get("CERT_FILE")):
+            for url in self._endpoints:
+                if urlsplit(url).scheme != "https":
+                    raise ValueError(
+                        f"{url} would receive the password without TLS; use an https URL in ENDPOINTS, "
+                        "or unset CA_FILE and CERT_FILE"
+                    )
         weakref.finalize(self, self._connections.close)
 
     def get(self, key: _Data) -> tuple[bytes | None, str | None]:
@@ -411,7 +419,7 @@ class Client:
                     # After 408 and 429, the connection remains, because a handshake would add to an overload.
                     if error.is_temporary and error.status not in (408, 429):
                         avoid()
-                if method != "GET" or not (target := _redirect_of(response, base + path)):
+                if method != "GET" or not (target := _redirect_of(response, base + path, bool(login))):
                     break
                 base, path = target
             if self._login_file and error.status in (401, 403):  # The file has changed, or may change soon.
@@ -580,13 +588,15 @@ def _close_all(idle: list[tuple[_Connection, float]]) -> None:
         connection.http.close()
 
 
-def _redirect_of(response: HTTPResponse, url: str) -> tuple[str, str] | None:
-    """Returns the origin and the path with its query."""
+def _redirect_of(response: HTTPResponse, url: str, has_login: bool) -> tuple[str, str] | None:
+    """Returns the origin and the path with its query. A request keeps its TLS, and a login its host."""
     if response.status not in (301, 302, 303, 307, 308) or not response.headers["Location"]:
         return None
+    source = urlsplit(url)
     target = urlsplit(urljoin(url, quote(response.headers["Location"], string.punctuation, "latin-1")))
-    path = (target.path or "/") + (target.query and f"?{target.query}")
-    return (f"{target.scheme}://{target.netloc}", path) if target.scheme in ("http", "https") else None
+    if target.scheme not in ("https", source.scheme) or (has_login and target.hostname != source.hostname):
+        return None
+    return f"{target.scheme}://{target.netloc}", (target.path or "/") + (target.query and f"?{target.query}")
 
 
 def _number(response: Response, header: str) -> int:

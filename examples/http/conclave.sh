@@ -26,6 +26,17 @@ conclave_attempt() {
   route=$1
   shift
   endpoint=$(conclave_endpoints | awk -v n="${conclave_failures:-0}" '{ print $(n % NF + 1) }')
+  case ${CA_FILE:-}${CERT_FILE:-}:$endpoint in
+    :* | *:https://*) ;;
+    *)
+      if [ -n "${LOGIN:-}" ] || [ "$endpoint" != "${endpoint#*@}" ]; then
+        status=400 etag='' event_id='' conclave_granted='' conclave_held=''
+        body='an endpoint would receive the password without TLS; use https URLs in ENDPOINTS, or unset CA_FILE and CERT_FILE'
+        echo "$body" >&2
+        return 0
+      fi
+      ;;
+  esac
   # The password goes through standard input, so that ps does not show it.
   body=$(printf %s "${LOGIN:-}" | sed 's/[\\"]/\\&/g; s/.*/user = "&"/' |
     curl -sS -K - -m 10 ${CA_FILE:+--cacert "$CA_FILE"} ${CERT_FILE:+--cert "$CERT_FILE" --key "$KEY_FILE"} \

@@ -51,6 +51,12 @@ function start(script: string, ENDPOINTS = cluster.gateways[0]!.clientUrl): Test
   return (shell = new TestProcess('sh', ['-c', source], { ENDPOINTS, no_proxy: '127.0.0.1' }));
 }
 
+test('with a CA, the password goes to no http endpoint', async () => {
+  const send = 'conclave_send keys/a || :; echo "status $status"';
+  await start(`CA_FILE=/dev/null LOGIN=a:b; ${send}; LOGIN=; ${send}`).ended;
+  expect(shell.output).toMatch(/^(?=.*password without TLS).*status 400\n.*status 404\n/s);
+});
+
 const tickets = (): Promise<number> => admin.kv.count(prefix(`${NAME}/`));
 const isQueued = (): Promise<void> => until('the shell waits', async () => (await tickets()) === 2);
 const isHeld = (): Promise<void> => until('the command runs', () => shell.output.includes('held'));

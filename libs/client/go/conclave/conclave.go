@@ -132,10 +132,32 @@ func NewClient() (*Client, error) {
 		MaxIdleConnsPerHost: 16,          // Enough for a typical pool of workers.
 		IdleConnTimeout:     time.Minute, // Load balancers and NAT silently drop older connections.
 	}
-	if _, err := c.readLogin(); err != nil {
+	c.http.CheckRedirect = conclaveCheckRedirect
+	login, err := c.readLogin()
+	if err != nil {
 		return nil, err
 	}
+	expectsTLS := config.RootCAs != nil || config.GetClientCertificate != nil
+	for i, endpoint := range endpoints {
+		// The errors omit the endpoint, which may contain a password.
+		parsed, err := url.Parse(strings.Trim(endpoint, " /"))
+		if err != nil && strings.Contains(strings.Join(endpoints, ","), "@") {
+			return nil, fmt.Errorf("URL %d in ENDPOINTS is invalid; put credentials in LOGIN", i+1)
+		}
+		if err == nil && expectsTLS && parsed.Scheme == "http" && (login != "" || parsed.User != nil) {
+			return nil, fmt.Errorf("URL %d in ENDPOINTS would receive the password without TLS; "+
+				"use an https URL, or unset CA_FILE and CERT_FILE", i+1)
+		}
+	}
 	return c, nil
+}
+
+// conclaveCheckRedirect keeps TLS. Go removes the password for another host, but not for another scheme.
+func conclaveCheckRedirect(next *http.Request, via []*http.Request) error {
+	if len(via) >= 10 || via[len(via)-1].URL.Scheme == "https" && next.URL.Scheme != "https" {
+		return http.ErrUseLastResponse
+	}
+	return nil
 }
 
 func (c *Client) readLogin() (string, error) {

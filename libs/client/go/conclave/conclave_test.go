@@ -143,6 +143,34 @@ func idle(context.Context, *ConclaveLock) error { return nil }
 
 func untilLost(ctx context.Context, _ *ConclaveLock) error { <-ctx.Done(); return context.Cause(ctx) }
 
+func TestPasswordOfAClientWithTLSFilesNeedsTLS(t *testing.T) {
+	problem := func(endpoints, login string) string {
+		t.Setenv("ENDPOINTS", endpoints)
+		t.Setenv("LOGIN", login)
+		_, err := NewClient()
+		text, _, _ := strings.Cut(fmt.Sprint(err), ";")
+		return text
+	}
+	expect(t, problem("http://a", "a:b"), nil)
+	expect(t, problem("http://a:hunter2/@b", ""), "URL 1 in ENDPOINTS is invalid")
+	t.Setenv("CA_FILE", os.DevNull)
+	expect(t, problem("https://a, http://b", "a:b"), "URL 2 in ENDPOINTS would receive the password without TLS")
+	expect(t, problem("http://a:b@c", ""), "URL 1 in ENDPOINTS would receive the password without TLS")
+	expect(t, problem("https://a", "a:b"), nil)
+	expect(t, problem("http://a", ""), nil)
+}
+
+func TestRedirectDoesNotRemoveTLS(t *testing.T) {
+	plain := serve(t)
+	secure := httptest.NewTLSServer(respond(307, "", "Location", plain.URL))
+	defer secure.Close()
+	client, ctx, _ := connect(t, secure.URL)
+	client.http.Transport = secure.Client().Transport
+	expect(t, client.Send(ctx, "GET", "keys/a", "", nil).Status, 307)
+	client, ctx, _ = connect(t, serve(t, respond(307, "", "Location", plain.URL)).URL)
+	expect(t, client.Send(ctx, "GET", "keys/a", "", nil).Status, 204)
+}
+
 func TestFreeLockTakesTwoRequestsAndNamesItsHolder(t *testing.T) {
 	s := serve(t, grant("600"), done, grant("600"))
 	client, ctx, _ := connect(t, s.URL)

@@ -280,6 +280,34 @@ class Compatibility(Case):
             self.assertEqual(one.headers["Authorization"], "Basic YTpi")
             self.assertEqual(one.headers["User-Agent"], "conclave-python")
 
+    def test_a_login_follows_no_redirect_to_another_host(self):
+        target = self.serve((200, {"ETag": "1"}, "v"))
+        first = self.serve(*[redirect(target.url.replace("127.0.0.1", "localhost"))] * 2)
+        client = conclave.Client({"ENDPOINTS": first.url, "LOGIN": "a:b"})
+        self.assertRaisesRegex(conclave.Error, "307", client.get, "k")
+        self.assertEqual(target.requests, [])
+        self.assertEqual(self.client(first).get("k"), (b"v", "1"))
+
+    def test_a_redirect_may_add_tls_but_not_remove_it(self):
+        def target(url, location):
+            response = SimpleNamespace(status=302, headers={"Location": location})
+            return conclave._redirect_of(response, url, False)
+
+        self.assertIsNone(target("https://a/b", "http://a/b"))
+        self.assertEqual(target("http://a/b", "https://a/b"), ("https://a", "/b"))
+
+    def test_a_client_with_tls_files_sends_its_password_only_over_tls(self):
+        self.patch(mock.patch.object(conclave._Connections, "load_certificates"))
+        for files in ({"CA_FILE": "ca"}, {"CERT_FILE": "cert"}):
+            with self.assertRaisesRegex(ValueError, "http://b would receive the password without TLS"):
+                conclave.Client({"ENDPOINTS": "https://a, http://b", "LOGIN": "a:b", **files})
+            conclave.Client({"ENDPOINTS": "https://a", "LOGIN": "a:b", **files})
+            conclave.Client({"ENDPOINTS": "http://a", **files})
+
+    def test_an_endpoint_with_a_password_is_rejected_without_printing_it(self):
+        with self.assertRaisesRegex(ValueError, "^ENDPOINTS must not contain credentials; set LOGIN"):
+            conclave.Client({"ENDPOINTS": "http://a:hunter2@b"})
+
     def test_other_redirects_are_errors(self):
         loop = self.serve(*[redirect("/again")] * 20)
         self.assertRaisesRegex(conclave.Error, "307", self.client(loop).get, "k")

@@ -1,4 +1,4 @@
-import type { Channel, Metadata } from '@conclave/base';
+import { type Channel, type Metadata, hideSecrets } from '@conclave/base';
 import { AuthService, type MethodDescriptor, WatchCreateRequest } from '@conclave/wire';
 import { Auth } from './admin/auth.js';
 import { Cluster } from './admin/cluster.js';
@@ -42,7 +42,7 @@ export interface ClientOptions {
   readonly dial?: Dial;
   /**
    * TLS settings for `https://` and `wss://` endpoints. If set, endpoints without a scheme use
-   * `https://`.
+   * `https://`, and an `http://` or `ws://` endpoint is an error if `user` or `token` is set.
    */
   readonly tls?: TlsOptions | null | undefined;
   /**
@@ -398,7 +398,21 @@ function createChannels(options: ClientOptions): Channels {
   const urls = parseEndpoints(options.endpoints ?? DEFAULT_ENDPOINT, schemeFor({ tls }));
   const first = Math.floor(Math.random() * urls.length);
   const dial = options.dial ?? dialWith({ tls, dialTimeoutMs, pingIntervalMs });
-  return new Channels(urls, dial, first);
+  const hasCredentials = options.user != null || options.token !== undefined;
+  return new Channels(
+    urls,
+    dial,
+    first,
+    tls !== undefined && hasCredentials ? requireTls : undefined,
+  );
+}
+
+function requireTls(url: string): void {
+  if (!/^(http|ws):/i.test(url)) return;
+  throw new ClientError(
+    'invalid-argument',
+    `the option "tls" is set, but "${url}" would receive the credentials without TLS; use an https or wss URL, or remove the option`,
+  );
 }
 
 function dialExisting(channel: Channel): Dial {
@@ -415,6 +429,12 @@ const ENDPOINT = /^(https?:\/\/[^/?#\s]+|wss?:\/\/[^?#\s]+)$/;
 function parseEndpoints(input: string | readonly string[], scheme: string): string[] {
   const texts = (typeof input === 'string' ? input.split(',') : input).map((text) => text.trim());
   if (texts.length === 0) throw new ClientError('invalid-argument', 'endpoints must not be empty');
+  if (texts.some((text) => hideSecrets(text, [text]) !== text)) {
+    throw new ClientError(
+      'invalid-argument',
+      'an endpoint must not contain credentials; use the option "user"',
+    );
+  }
   if (texts.length > ENDPOINTS_MAX) {
     throw new ClientError(
       'invalid-argument',

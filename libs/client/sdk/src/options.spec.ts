@@ -270,3 +270,36 @@ test('maxAttemptsPerEndpoint limits retries', async () => {
   expect(endpoints.calls).toHaveLength(2);
   expect(warnings).toEqual([]);
 });
+
+describe('with the option "tls"', () => {
+  const [tls, user] = [{ ca: 'pem' }, { name: 'ann', password: 'secret' }];
+
+  test.each([{ user }, { token: 'token' }])('%j is sent only over TLS', async (login) => {
+    const refusal = 'would receive the credentials without TLS';
+    for (const url of ['http://a:1', 'ws://a:1']) {
+      expect(() => new Client({ endpoints: ['a:1', url], tls, ...login })).toThrow(refusal);
+    }
+    const secure = new Client({ endpoints: ['a:1', 'wss://a:1'], tls, ...login });
+    expect(() => secure.setEndpoints(['http://a:1'])).toThrow(refusal);
+    secure.close();
+  });
+
+  test('a request cannot name an endpoint without TLS', async () => {
+    const secure = new Client({ endpoints: ['127.0.0.1:0'], tls, token: 'token' });
+    await expect(secure.kv.get('a', { endpoint: 'http://127.0.0.1:0' })).rejects.toThrow(
+      'without TLS',
+    );
+    secure.close();
+  });
+
+  test('an anonymous client may use an http endpoint, as may a user without the option', () => {
+    new Client({ endpoints: 'http://a:1', tls }).close();
+    new Client({ endpoints: 'http://a:1', user }).close();
+  });
+});
+
+test('an endpoint with a password is rejected without printing it', () => {
+  expect(() => new Client('http://ann:secret@a:1')).toThrow(
+    /^an endpoint must not contain credentials; use the option "user"$/,
+  );
+});

@@ -29,12 +29,14 @@ export function tokenClient(bootstrap: TokenBootstrap): TokenClient {
 
 function v3Client(discovery: V3Discovery): TokenClient {
   const secrets = readDialSecrets(discovery, 'discovery-');
+  const hasTls = discovery.endpoints.some((url) => /^https:/i.test(url));
+  const hasOptions = hasTls && (secrets !== null || discovery.skipVerify);
   const client = new Client({
     endpoints: discovery.endpoints,
     dialTimeoutMs: discovery.dialTimeoutMs,
     timeoutMs: discovery.requestTimeoutMs,
     pingIntervalMs: discovery.keepaliveMs,
-    tls: { ...secrets, rejectUnauthorized: !discovery.skipVerify },
+    tls: hasOptions ? { ...secrets, rejectUnauthorized: !discovery.skipVerify } : null,
     user: discovery.user,
     maxAttemptsPerEndpoint: 1,
   });

@@ -62,3 +62,28 @@ describe('readConnection', () => {
     }).toThrow(text);
   });
 });
+
+describe('with a TLS setting', () => {
+  const TLS = '--insecure-skip-tls-verify';
+
+  test.each([['--user=a:b'], ['--user=a'], ['--auth-jwt-token=t']])(
+    '%s needs https URLs',
+    (login) => {
+      expect(connection([TLS, login, '--endpoints=a:1,http://b:2'])).toContain(
+        'http://b:2 would receive the credentials',
+      );
+      expect(connection([TLS, login, '--endpoints=a:1,https://b:2'])).toHaveProperty('endpoints');
+      expect(connection([login, '--endpoints=http://b:2'])).toHaveProperty('endpoints');
+    },
+  );
+
+  test('an anonymous client may use an http URL, as in etcdctl', () => {
+    expect(connection([TLS, '--endpoints=http://b:2'])).toHaveProperty('endpoints');
+  });
+});
+
+test('an endpoint with a password is rejected without printing it', () => {
+  expect(connection(['--endpoints=http://a:b,c@d:1'])).toBe(
+    '--endpoints must not contain credentials; use --user',
+  );
+});

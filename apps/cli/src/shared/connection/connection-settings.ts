@@ -85,6 +85,7 @@ export function readConnection(
   if (endpoints.length === 0) return '--endpoints must list at least one endpoint';
   if (endpoints.length > ENDPOINTS_MAX)
     return `--endpoints must list at most ${ENDPOINTS_MAX} endpoints`;
+  if (of('endpoints').includes('@')) return '--endpoints must not contain credentials; use --user';
   for (const url of endpoints) {
     if (!/^https?:\/\/[^/?#\s]+$/.test(url) || !URL.canParse(url))
       return `--endpoints: ${url} is not a valid host:port or http(s) URL`;
@@ -97,6 +98,13 @@ export function readConnection(
   if (typeof responseBytesMax === 'string') return `--max-recv-bytes: ${responseBytesMax}`;
   const token = of('auth-jwt-token');
   const login = token === '' ? loginOf(of('user'), of('password')) : null;
+  const plain = endpoints.find((url) => url.startsWith('http:'));
+  if (plain !== undefined && requiresTls({ tls, login, ...(token !== '' && { token }) })) {
+    return (
+      `--endpoints: ${plain} would receive the credentials without TLS, although a TLS flag or variable ` +
+      'such as --cacert is set; use an https URL, or remove the TLS settings'
+    );
+  }
   return {
     endpoints,
     commandTimeoutMs,
@@ -107,6 +115,15 @@ export function readConnection(
     ...(of('cert') === '' ? {} : { hasClientCertificate: true }),
     ...(responseBytesMax <= 0n ? {} : { responseBytesMax: Number(responseBytesMax) }),
   };
+}
+
+/** Without credentials, an `http` URL overrides the TLS settings, as in etcdctl. */
+export function requiresTls({
+  tls,
+  login,
+  token,
+}: Pick<ConnectionSettings, 'tls' | 'login' | 'token'>): boolean {
+  return tls !== null && (login !== null || token !== undefined);
 }
 
 /**

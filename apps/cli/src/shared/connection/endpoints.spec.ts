@@ -1,6 +1,7 @@
 import { type ServerHttp2Stream, createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import { Status } from '@conclave/base';
+import { NO_TLS_FILES, Status } from '@conclave/base';
+import { Tls } from '@conclave/sockets';
 import {
   AuthService,
   AuthenticateRequest,
@@ -94,6 +95,18 @@ describe('authentication', () => {
   });
 
   const list = (): Promise<unknown> => endpoints.request(ClusterService.memberList, {});
+
+  test('with TLS settings, an http URL from the member list receives no credentials', async () => {
+    const secure = new Endpoints({
+      ...endpoints.connection,
+      endpoints: ['https://127.0.0.1:0'],
+      tls: new Tls(NO_TLS_FILES),
+    });
+    secure.use([member.url]);
+    await expect(secure.client()).rejects.toThrow(LoginError);
+    secure.close();
+    expect(member.received).toEqual([]);
+  });
 
   test('logs in once for many requests', async () => {
     await Promise.all([list(), list()]);

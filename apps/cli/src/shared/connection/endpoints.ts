@@ -15,7 +15,7 @@ import { AuthService, type MethodDescriptor } from '@conclave/wire';
 import { ObservedChannel } from '../hints/observed-channel.js';
 import { LoginError, failureText } from '../subcommand/errors.js';
 import { promptSecret } from '../terminal/standard-input.js';
-import type { ConnectionSettings } from './connection-settings.js';
+import { type ConnectionSettings, requiresTls } from './connection-settings.js';
 import { ReconnectMonitor } from './reconnect-monitor.js';
 
 export function hasCode(error: unknown, code: ClientError['code']): error is ClientError {
@@ -105,7 +105,9 @@ export class Endpoints implements ClusterConnection {
       ...(tls === null ? {} : { tls: tls.dialOptions(host) }),
       ...(responseBytesMax === undefined ? {} : { messageBytesMax: responseBytesMax }),
     };
-    const channel = new ObservedChannel(url, options, this.connection, this.#monitor);
+    // The member list can have `http` URLs, which must not receive the credentials either.
+    const target = requiresTls(this.connection) ? url.replace(/^http:/i, 'https:') : url;
+    const channel = new ObservedChannel(target, options, this.connection, this.#monitor);
     // A stream can be opened after `close`, and its connection would keep the process alive.
     if (this.#isClosed) channel.close();
     this.#channels.set(url, channel);

@@ -24,11 +24,15 @@ export type Dial = (url: string) => ClosableChannel;
 export class Channels {
   #urls: readonly string[];
   readonly #dial: Dial;
+  readonly #check: ((url: string) => void) | undefined;
   readonly #channels = new Map<string, ClosableChannel>();
   /** The index in `urls` of the endpoint to try first. */
   #first: number;
 
-  constructor(urls: readonly string[], dial: Dial, first = 0) {
+  /** `check` throws if a URL must not be used. */
+  constructor(urls: readonly string[], dial: Dial, first = 0, check?: (url: string) => void) {
+    for (const url of urls) check?.(url);
+    this.#check = check;
     this.#urls = urls;
     this.#dial = dial;
     this.#first = first;
@@ -44,13 +48,17 @@ export class Channels {
 
   /** Replaces the endpoints. Calls in flight are not affected. */
   setUrls(urls: readonly string[]): void {
+    for (const url of urls) this.#check?.(url);
     this.#urls = urls;
     this.#first = 0;
   }
 
   get(url: string): ClosableChannel {
     let channel = this.#channels.get(url);
-    if (channel === undefined) this.#channels.set(url, (channel = this.#dial(url)));
+    if (channel !== undefined) return channel;
+    // A request can name an endpoint that is not listed.
+    this.#check?.(url);
+    this.#channels.set(url, (channel = this.#dial(url)));
     return channel;
   }
 
