@@ -8,7 +8,7 @@ import { trustHostStore } from '@conclave/sockets';
 import { dispatch } from './dispatch.js';
 import { programOf } from './shared/command.js';
 import { mayHoldPassword } from './shared/flags/password-arguments.js';
-import { Output } from './shared/terminal/output.js';
+import { ErrorOutput, Output } from './shared/terminal/output.js';
 
 const EXIT_GRACE_MS = 100;
 
@@ -20,7 +20,7 @@ enableNativeCrc32c();
 trustHostStore();
 // A link named etcdctl or etcdutl selects that compatibility mode.
 const program = programOf(basename(called, '.js')) ?? 'conclavectl';
-const outputs = { out: new Output(1), err: new Output(2) };
+const outputs = { out: new Output(1), err: new ErrorOutput(args, process.env) };
 let waitsForIo = true;
 const exitWithoutWaiting = (): void => void (waitsForIo = false);
 dispatch({ args, program, environment: process.env, ...outputs, exitWithoutWaiting }).then(

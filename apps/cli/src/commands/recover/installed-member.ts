@@ -61,7 +61,8 @@ interface StaticPod {
 
 /** kubeadm mounts the data and the certificates at their paths on the host. */
 function podMember(file: string): InstalledMember {
-  const pod = parseYaml(fs.readFileSync(file, 'utf8')) as StaticPod | null;
+  // A pretty error quotes the lines around it, and a variable there may be a password.
+  const pod = parseYaml(fs.readFileSync(file, 'utf8'), { prettyErrors: false }) as StaticPod | null;
   const { image = '', command = [], args = [], env = [] } = pod?.spec?.containers?.[0] ?? {};
   if (command.length + args.length === 0)
     throw new Error(`${file} has no container with flags; add -- and the member's flags`);

@@ -1,5 +1,5 @@
 import { CapturedOutput } from '../../testing/cli.js';
-import { coloursFor } from './output.js';
+import { ErrorOutput, coloursFor } from './output.js';
 
 test('uses colors only on a terminal, and respects NO_COLOR', () => {
   const terminal = new CapturedOutput(true);
@@ -32,4 +32,15 @@ test('invalid UTF-8 is escaped on a terminal, without affecting other lines', ()
   const terminal = new CapturedOutput(true);
   terminal.bytes(Buffer.concat([Buffer.from('ü\x1b\n'), Buffer.of(0x9b, 0x41, 10)]));
   expect(terminal.captured).toBe('ü\\x1b\n\\x9bA\n');
+});
+
+test('standard error omits the credentials of URLs, including a malformed one from a flag', () => {
+  let written = '';
+  class Captured extends ErrorOutput {
+    protected override write(bytes: Uint8Array): void {
+      written += Buffer.from(bytes).toString();
+    }
+  }
+  new Captured(['--from', 's3://key:a/b@bucket'], {}).print('s3://key:a/b@bucket, http://a:b@c');
+  expect(written).toBe('s3://...@bucket, http://...@c\n');
 });

@@ -9,7 +9,7 @@
  */
 import { writeSync } from 'node:fs';
 import { isatty } from 'node:tty';
-import { decodeStrictUtf8, escapeBytes, escapeText } from '@conclave/base';
+import { decodeStrictUtf8, escapeBytes, escapeText, hideSecrets } from '@conclave/base';
 
 const BATCH_CHARS = 64 * 1024;
 const WAIT_MS = 2;
@@ -96,6 +96,22 @@ export class Output {
         else throw error;
       }
     }
+  }
+}
+
+/** Standard error, which omits the credentials of URLs. */
+export class ErrorOutput extends Output {
+  readonly #inputs: readonly string[];
+
+  constructor(args: readonly string[], environment: Readonly<Record<string, string | undefined>>) {
+    super(2);
+    const flags = args.filter((arg, i) => arg.startsWith('-') || args[i - 1]?.startsWith('-'));
+    const variables = Object.keys(environment).filter((name) => name.includes('CTL_'));
+    this.#inputs = [...flags, ...variables.map((name) => environment[name] ?? '')];
+  }
+
+  override add(text: string): this {
+    return super.add(hideSecrets(text, this.#inputs));
   }
 }
 

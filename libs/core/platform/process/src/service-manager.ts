@@ -3,7 +3,7 @@
  * default `NotifyAccess=main` accepts them. Without `NOTIFY_SOCKET`, nothing is sent.
  */
 import { closeSync, writeSync } from 'node:fs';
-import { type Probe, truncateText } from '@conclave/base';
+import { type Probe, hideSecrets, truncateText } from '@conclave/base';
 import { connectUnixSocket } from '@conclave/telemetry';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -39,7 +39,7 @@ export function notifyReady(env: Environment, probe: Probe): void {
 /** Sets the line that `systemctl status` shows. It remains after the process has exited. */
 export function notifyStatus(text: string, env: Environment = process.env): void {
   // The text can come from a peer, and a second line would be another notification.
-  const line = text.replaceAll(/\p{Cc}/gu, ' ');
+  const line = hideSecrets(text).replaceAll(/\p{Cc}/gu, ' ');
   try {
     send(env, `STATUS=${truncateText(line, STATUS_CHARACTERS_MAX)}`);
   } catch {
