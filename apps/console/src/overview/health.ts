@@ -19,8 +19,8 @@ export interface FindingGroup {
 export function groupFindings(findings: readonly Diagnosis[]): readonly FindingGroup[] {
   const groups = new Map<string, { first: Diagnosis; similar: Diagnosis[] }>();
   for (const one of findings) {
-    // A row shows only the first advice, and each port has a different flag.
-    const advice = one.code === 'host-trust-store' ? one.cure : '';
+    // A row shows only the first advice, and each setting has a different one.
+    const advice = one.code === 'setting-ignored' ? one.cure : '';
     const kind = one.level === 'trouble' ? one.what : one.code + advice;
     const known = groups.get(kind);
     if (known === undefined) groups.set(kind, { first: one, similar: [] });

@@ -11,6 +11,7 @@ import {
 import { advice } from './advice/advice.js';
 import { checkCertificates } from './check-certificates.js';
 import { checkDelays, lacksCpu } from './check-delays.js';
+import { checkSettings } from './check-settings.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
 import { exampleUrl, isPlaintext, usesTls } from './url-schemes.js';
@@ -41,10 +42,7 @@ export function checkMachines(facts: ClusterFacts): readonly Finding[] {
     ...facts.members.flatMap(checkPeerUrls),
     ...checkSchemes(facts.members),
     ...checkAccess(facts),
-    ...facts.members.flatMap((one) => checkTrust('member', memberDisplayName(one), one.metrics)),
-    ...(facts.gateways ?? []).flatMap(({ url, metrics }) =>
-      checkTrust('gateway', `the gateway at ${escapeText(url)}`, metrics),
-    ),
+    ...checkSettings(facts),
   ];
 }
 
@@ -246,39 +244,6 @@ function checkSchemes(members: readonly MemberFacts[]): readonly Finding[] {
       ...(clients.length > 0 ? [clientFinding] : []),
     ];
   });
-}
-
-const TRUSTING_PORTS = [
-  {
-    port: 'clients',
-    kind: 'client',
-    flag: '--trusted-ca-file',
-    risk: 'for any user, such as CN=root',
-  },
-  {
-    port: 'peers',
-    kind: 'peer',
-    flag: '--peer-trusted-ca-file',
-    risk: 'that gives full access to the data',
-  },
-] as const;
-
-function checkTrust(
-  role: 'member' | 'gateway',
-  name: string,
-  metrics: MetricsText | null,
-): readonly Finding[] {
-  return TRUSTING_PORTS.filter(
-    ({ port }) => metrics?.value('conclave_tls_trusts_host_store', { port }) === 1,
-  ).map(({ kind, flag, risk }) => ({
-    level: 'warning',
-    code: 'host-trust-store',
-    what: `${name} verifies ${kind} certificates against the host's certificate store`,
-    why: `any CA in that store, including public ones, can issue a certificate ${risk}`,
-    cure: restart(
-      `restart the ${role} with ${flag} set to the certificate of the CA that issues your ${kind} certificates`,
-    ),
-  }));
 }
 
 function checkAccess({

@@ -31,6 +31,8 @@ export interface MemberFacts extends MemberStatusFacts {
   /** When the member's server certificate expires, as Unix time in milliseconds. */
   readonly certificateEndMs: number | null;
   readonly hash: HashKVResponse | null;
+  /** From `/debug/vars`, without secrets. Absent unless the member runs the previous release. */
+  readonly commandLine?: readonly string[];
 }
 
 export interface GatewayFacts {
@@ -190,7 +192,7 @@ export const CODES = [
   'feed-stopped',
   'feed-storage',
   'feed-state-too-large',
-  'host-trust-store',
+  'setting-ignored',
   'accepts-plaintext',
   'gateway-forked',
   'gateway-tls',

@@ -55,8 +55,8 @@ test.each<[string, MemberOverrides]>([
     'certificate-ends',
     { metrics: `conclave_tls_certificate_expiry_seconds{port="peers"} ${NOW_MS / 1e3}` },
   ],
-  ['host-trust-store', { metrics: 'conclave_tls_trusts_host_store{port="clients"} 1' }],
-  ['host-trust-store', { metrics: 'conclave_tls_trusts_host_store{port="peers"} 1' }],
+  ['setting-ignored', { metrics: 'conclave_tls_trusts_host_store{port="clients"} 1' }],
+  ['setting-ignored', { metrics: 'conclave_tls_trusts_host_store{port="peers"} 1' }],
   ['accepts-plaintext', { metrics: 'conclave_tls_accepts_plaintext{port="peers"} 1' }],
   ['few-files', { metrics: 'process_open_fds 900\nprocess_max_fds 1024' }],
   ['many-watches', { metrics: 'etcd_debugging_mvcc_watcher_total 200000' }],
@@ -451,5 +451,22 @@ test.each([false, true])('no-answer suggests --data-dir unless it was given: %s'
   const silent = [{ url: 'http://a:2379', fault: 'connection refused' }];
   expect(diagnoseCluster({ silent, hasDataDirs })[0]?.cure.includes('--data-dir')).toBe(
     !hasDataDirs,
+  );
+});
+
+const PREVIOUS = 'conclave_tls_trusts_host_store{port="clients"} 0';
+test.each<[string, string, string[]]>([
+  [PREVIOUS, '--config-file=a --root-password-file b', ['ignores --root-password-file beside']],
+  [PREVIOUS, '--config-file=a --name=b --client-cert-auth=false', []],
+  [PREVIOUS, '--backup-dir=a --backup-key-file b', ['are not encrypted']],
+  [PREVIOUS, '--backup-dir=a --backup-key-file=', []],
+  [PREVIOUS, '--client-cert-auth', ['no https client URL']],
+  [`${PREVIOUS}\nconclave_tls_client_cert_auth{port="peers"} 1`, '', ['no https peer URL']],
+  ['conclave_tls_client_cert_auth{port="peers"} 1', '', []],
+])('ignored settings with the metrics %j and the flags "%s"', (metrics, flags, expected) => {
+  const members = [{ ...memberOf(1, { metrics }), commandLine: flags.split(' ') }];
+  const found = diagnose(members).filter(({ code }) => code === 'setting-ignored');
+  expect(found.map(({ what }) => what)).toEqual(
+    expected.map((text) => expect.stringContaining(text)),
   );
 });

@@ -52,6 +52,7 @@ export {
 } from './facts.js';
 export { type DiscoveryState, discoveryState, discoveryText } from './discovery-state.js';
 export { type GatewayRow, gatewayRelease, gatewayRows } from './gateway-rows.js';
+export { acceptsIgnoredSettings } from './check-settings.js';
 export { MetricsText, type SeriesName, type SeriesPrefix } from './metrics-text.js';
 export {
   type LearnerProgress,

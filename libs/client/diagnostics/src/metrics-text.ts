@@ -1,8 +1,14 @@
 /** Parses the Prometheus text format. */
 import type { MetricName } from '@conclave/base';
 
+/** Only the previous release exports this metric. */
+type PreviousName = 'conclave_tls_trusts_host_store';
+
 /** The name of a sample. A name that is not in the metric catalogue fails to compile. */
-export type SeriesName = MetricName | `${MetricName<'histogram'>}_${'bucket' | 'count' | 'sum'}`;
+export type SeriesName =
+  | MetricName
+  | PreviousName
+  | `${MetricName<'histogram'>}_${'bucket' | 'count' | 'sum'}`;
 
 type Prefixes<Name> = Name extends `${infer Head}_${infer Rest}`
   ? `${Head}_${'' | Prefixes<Rest>}`

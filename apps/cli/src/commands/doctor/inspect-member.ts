@@ -2,7 +2,7 @@
 import { request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import { type MemberFacts, MetricsText } from '@conclave/diagnostics';
+import { type MemberFacts, MetricsText, acceptsIgnoredSettings } from '@conclave/diagnostics';
 import { httpDialOptions, peerCertificate } from '@conclave/sockets';
 import { MaintenanceService, type Member, type StatusResponse } from '@conclave/wire';
 import type { ConnectionSettings } from '../../shared/connection/connection-settings.js';
@@ -118,7 +118,19 @@ export async function inspectMember(
   if (found === null) {
     return { ...known, url: null, status: null, ...NOTHING };
   }
-  return { ...known, ...found, ...(await metricsAt(found.url, connection, member)) };
+  const facts = { ...known, ...found, ...(await metricsAt(found.url, connection, member)) };
+  if (!acceptsIgnoredSettings(facts.metrics)) return facts;
+  return { ...facts, commandLine: await commandLineAt(found.url, connection) };
+}
+
+async function commandLineAt(url: string, connection: ConnectionSettings): Promise<string[]> {
+  const page = await httpGet(`${url}/debug/vars`, connection);
+  try {
+    return (JSON.parse(page?.body ?? '') as { cmdline: unknown[] }).cmdline.map(String);
+  } catch {
+    // A proxy may hide this page.
+    return [];
+  }
 }
 
 const NOTHING = { metrics: null, clockMs: null, certificateEndMs: null };

@@ -74,11 +74,6 @@ export const CONCLAVE_METRICS = [
     "Whether a listener takes the common name of a client's certificate as the user (1) or not (0).",
     { port: null },
   ),
-  gauge(
-    'conclave_tls_trusts_host_store',
-    "Whether a listener verifies client certificates against the host's certificate store (1) or not (0).",
-    { port: null },
-  ),
   counter(
     'conclave_gateway_sent_bytes_total',
     'Total number of bytes of responses and events sent to gateways.',
