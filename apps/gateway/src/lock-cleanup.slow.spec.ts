@@ -195,9 +195,18 @@ describe.each(CASES)('%s on a %s', (_name, at, method) => {
   test('grants the lock to a waiter whose token has become invalid', () => {
     run(1n);
     const waiter = run(2n);
-    cluster.ok(AuthService.userChangePassword, { name: 'ann', password: 'new' });
+    for (const { replica } of cluster.members) replica?.machine.tokens.revokeUser('ann');
     unlock();
     expect([queue(), waiter.ended?.code]).toEqual([['lock/2'], Status.OK]);
+  });
+
+  test('fails a waiter whose password has changed, and removes its key', () => {
+    run(1n);
+    const waiter = run(2n);
+    cluster.ok(AuthService.userChangePassword, { name: 'ann', password: 'new' });
+    unlock();
+    expect(queue()).toEqual([]);
+    expect([Status.UNKNOWN, Status.UNAVAILABLE]).toContain(waiter.ended?.code);
   });
 
   test('fails a waiter that has lost its permission, and removes its key', () => {

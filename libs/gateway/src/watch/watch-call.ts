@@ -55,7 +55,10 @@ import { WatchProgress, type WatchProgressOwner } from './watch-progress.js';
 
 const METHOD = '/etcdserverpb.Watch/Watch';
 /** etcd's cancel reasons. */
-const BAD_TOKEN_REASON = `rpc error: code = Unauthenticated desc = ${EtcdError.BAD_TOKEN}`;
+const STALE_TOKEN_REASONS = [
+  `rpc error: code = Unauthenticated desc = ${EtcdError.BAD_TOKEN}`,
+  `rpc error: code = InvalidArgument desc = ${EtcdError.OLD_AUTH_REVISION}`,
+];
 const DUPLICATE_ID_REASON = 'mvcc: duplicate watch ID provided on the WatchStream';
 
 /** Streams whose metadata is one object also share what they send, which saves 200 bytes each. */
@@ -361,8 +364,8 @@ export class WatchCall
 
   #rejected(bytes: Uint8Array, watcher: Watcher, first: boolean): void {
     if (this.#watchers.isRemoved(watcher)) return;
-    if (!first && cancelReason(bytes) === BAD_TOKEN_REASON) {
-      // The token has expired. The client reconnects with a new token and resumes its watchers.
+    if (!first && STALE_TOKEN_REASONS.includes(cancelReason(bytes))) {
+      // The client reconnects with a new token and resumes its watchers.
       return this.ended(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
     }
     if (first && watcher.hasAutoId) this.#watchers.returnId(watcher.id);

@@ -76,8 +76,8 @@ export class PasswordLogins {
   }
 
   /**
-   * Like `login`, but replaces a cached token if it has expired or users have changed. As in etcd, a JWT
-   * remains valid for administration after its password has changed.
+   * Like `login`, but replaces a cached token if it has expired or users have changed, so that the
+   * call is not rejected for its token.
    */
   async verifiedLogin(credentials: string, caller: LocalCaller): Promise<LoginResult> {
     const token = this.#logins.get(hashOf(credentials))?.token ?? undefined;

@@ -93,6 +93,9 @@ export class AuthStore {
   readonly #users = new RecordMap(userBytes);
   readonly #roles = new RecordMap(roleBytes);
   readonly #permissionCache = new Map<string, KeyPermissions>();
+  /** By user, since `#loadedRevision`. Local and not stored, so not for use at apply time. */
+  readonly #passwordRevisions = new Map<string, number>();
+  #loadedRevision = FIRST_AUTH_REVISION;
   #changedUsers = new Set<string>();
   #changedRoles = new Set<string>();
   #headChanged = false;
@@ -131,6 +134,11 @@ export class AuthStore {
 
   user(name: string): UserRecord | null {
     return this.#users.get(name) ?? null;
+  }
+
+  /** The user's password has not changed after this revision. A load raises it to the loaded revision. */
+  passwordRevision(name: string): number {
+    return this.#passwordRevisions.get(name) ?? this.#loadedRevision;
   }
 
   role(name: string): RoleRecord | null {
@@ -229,6 +237,7 @@ export class AuthStore {
     this.#bumpRevision();
     this.#enabled = enabled;
     this.#revision = Math.max(FIRST_AUTH_REVISION, revision);
+    this.#forgetPasswordRevisions();
     return null;
   }
 
@@ -250,6 +259,12 @@ export class AuthStore {
   /** All rows have been restored. */
   restored(): void {
     this.#isLoading = false;
+    this.#forgetPasswordRevisions();
+  }
+
+  #forgetPasswordRevisions(): void {
+    this.#passwordRevisions.clear();
+    this.#loadedRevision = this.#revision;
   }
 
   takeChanges(): AuthChanges {
@@ -301,12 +316,13 @@ export class AuthStore {
     if (this.#users.has(name)) return 'user-exists';
     const noPassword = options?.noPassword ?? false;
     const password = noPassword ? EMPTY_BYTES : hashOf(hashedPassword);
-    return this.#putUser({ name, password, noPassword, roles: [] });
+    return this.#putPassword({ name, password, noPassword, roles: [] });
   }
 
   #deleteUser(name: string): AuthErrorCode | null {
     if (this.#enabled && name === ROOT) return 'bad-auth-management';
     if (!this.#users.delete(name)) return 'user-not-found';
+    this.#passwordRevisions.delete(name);
     this.#changedUsers.add(name);
     return this.#bumpRevision();
   }
@@ -315,7 +331,7 @@ export class AuthStore {
     const user = this.#users.get(name);
     if (user === undefined) return 'user-not-found';
     const password = user.noPassword ? EMPTY_BYTES : hashOf(hashedPassword);
-    return this.#putUser({ ...user, password });
+    return this.#putPassword({ ...user, password });
   }
 
   /** The root role can be granted without having been created. */
@@ -377,6 +393,12 @@ export class AuthStore {
     return this.#putRole({ name: role.name, permissions });
   }
 
+  #putPassword(user: UserRecord): null {
+    this.#putUser(user);
+    this.#passwordRevisions.set(user.name, this.#revision);
+    return null;
+  }
+
   #putUser(user: UserRecord): null {
     this.#users.set(user.name, user);
     this.#changedUsers.add(user.name);
@@ -394,6 +416,7 @@ export class AuthStore {
     if (this.isNew) return;
     this.#revision = Math.max(this.#revision, revision);
     this.#bumpRevision();
+    this.#forgetPasswordRevisions();
   }
 
   #bumpRevision(): null {

@@ -1,4 +1,10 @@
-import { CLIENT_MEMORY_FULL, EMPTY_BYTES, type Revision, toByteString } from '@conclave/base';
+import {
+  Status,
+  CLIENT_MEMORY_FULL,
+  EMPTY_BYTES,
+  type Revision,
+  toByteString,
+} from '@conclave/base';
 import type { KeyGlob } from '@conclave/mvcc';
 import {
   BATCHED_EVENTS_BYTES_MAX,
@@ -66,7 +72,7 @@ export class ServerWatchStream implements WatchStream {
   readonly glob: KeyGlob | null;
   /** See `WatchSink`. */
   readonly isResumable: boolean;
-  readonly sink: Pick<WatchSink, 'canceledByGap' | 'memory'>;
+  readonly sink: Pick<WatchSink, 'canceledByGap' | 'fail' | 'memory'>;
   readonly #watchers = new Map<number, Watcher>();
   /** The sets are null until they are needed, because an empty one takes 150 bytes. */
   #notified: Set<Watcher> | null = null;
@@ -212,6 +218,9 @@ export class ServerWatchStream implements WatchStream {
 
   /** Cancels the watchers that no longer have permission for their range. */
   checkPermissions(): void {
+    const reason = this.#permissions.checkLogin?.() ?? null;
+    // After this status, clients and gateways open a new stream and resume their watchers.
+    if (reason !== null) return this.sink.fail(Status.UNAVAILABLE, reason);
     for (const watcher of this.#watchers.values()) {
       if (this.#closed) return;
       const cancelReason = this.#permissions.checkExisting(watcher.range);

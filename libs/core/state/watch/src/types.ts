@@ -30,6 +30,8 @@ export interface WatchPermissions {
   checkCreate(range: KeyRange): string | null;
   /** Checks an existing watcher after permissions change. Returns a cancel reason, or null. */
   checkExisting(range: KeyRange): string | null;
+  /** Precedes `checkExisting`. Returns why the client must log in again, which ends the stream, or null. */
+  checkLogin?(): string | null;
 }
 
 /** One client stream of etcd's Watch service. It can have many watchers. */

@@ -108,7 +108,13 @@ describe('a JWT', () => {
     const bench = new SecuredBench({ keys, ttlMs: 1_000 }).enable();
     const { access } = bench.api.context;
     const of = (username: string, exp: number | null) =>
-      headers({ token: signJwt(keys, { username, revision: 1, exp }) as string });
+      headers({
+        token: signJwt(keys, {
+          username,
+          revision: bench.replica.machine.auth.revision,
+          exp,
+        }) as string,
+      });
     return { access, verify, of };
   }
 

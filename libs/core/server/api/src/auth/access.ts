@@ -26,6 +26,7 @@ import {
   type Index,
   type Metadata,
   NUMBER_MAX,
+  equalBytes,
 } from '@conclave/base';
 import type { KeyRange, RangeSet } from '@conclave/mvcc';
 import type { ProposalResult, ReplicaView } from '@conclave/replica';
@@ -45,6 +46,7 @@ export type AccessErrorCode = AuthErrorCode | 'bad-token';
 /** The number of letters before the index in a simple token. */
 export const TOKEN_LETTERS = 16;
 const CLAIMS_CACHED_MAX = 4_096;
+const PASSWORD_CHANGED = 'conclave: the password has changed; log in again';
 const BEARER = 'Bearer ';
 
 export class Access {
@@ -166,7 +168,28 @@ export class Access {
   }
 
   watchPermissions(headers: RequestHeaders): WatchPermissions {
-    return new WatchStreamPermissions(this.#replica, () => this.callerOf(headers));
+    return new WatchStreamPermissions(this, this.#replica, headers);
+  }
+
+  /** For an admitted call of an administrator. The result repeats the check, but ignores the token's expiry. */
+  adminCheck(headers: RequestHeaders): () => AccessErrorCode | null {
+    const caller = this.callerOf(headers);
+    if (typeof caller === 'string') return () => caller;
+    // `auth enable` must not abort a backup.
+    if (caller.username === '') return () => null;
+    const login = this.loginOf(headers);
+    return () =>
+      login?.hasOldPassword() ? 'bad-token' : this.#replica.machine.auth.checkAdmin(caller);
+  }
+
+  /** Returns the login of a stream's caller, or null if the caller has not used a password. */
+  loginOf(headers: RequestHeaders): StreamLogin | null {
+    const { metadata } = headers;
+    if (tokenOf(metadata) === undefined || metadata.has(CallerMetadata.USER)) return null;
+    const caller = this.callerOf(headers);
+    return typeof caller === 'string' || caller === ANONYMOUS
+      ? null
+      : new StreamLogin(this.#replica, caller);
   }
 
   /**
@@ -208,7 +231,14 @@ export class Access {
   }
 
   #byToken(token: string, revision: number): Caller | AccessErrorCode {
-    if (this.#keys !== null) return this.#byJwt(this.#keys, token);
+    if (this.#keys !== null) {
+      const claims = this.#byJwt(this.#keys, token);
+      if (typeof claims === 'string') return claims;
+      // Only checks of keys compare revisions, so the token would otherwise remain valid for administration.
+      const isRevoked =
+        claims.revision < this.#replica.machine.auth.passwordRevision(claims.username);
+      return isRevoked ? 'old-auth-revision' : claims;
+    }
     const username = this.#replica.machine.tokens.use(token, this.#replica.nowMs);
     return username === null ? 'bad-token' : { username, revision };
   }
@@ -240,18 +270,45 @@ function tokenOf(metadata: Metadata): string | undefined {
   return token?.startsWith(BEARER) ? token.slice(BEARER.length) : token;
 }
 
+/** The login that has opened a stream. It outlives its token, but not its password. */
+export class StreamLogin {
+  readonly #replica: Pick<ReplicaView, 'machine'>;
+  readonly #caller: Caller;
+  #hash: Uint8Array | undefined;
+
+  constructor(replica: Pick<ReplicaView, 'machine'>, caller: Caller) {
+    this.#replica = replica;
+    this.#caller = caller;
+    this.#hash = replica.machine.auth.user(caller.username)?.password;
+  }
+
+  /** Compares hashes, because a snapshot does not show when a password has changed. */
+  hasOldPassword(): boolean {
+    const { auth } = this.#replica.machine;
+    const { username, revision } = this.#caller;
+    const hash = auth.user(username)?.password;
+    if (!auth.enabled || hash === undefined) return false;
+    // A JWT can arrive before this member has applied the password that it was issued for.
+    if (revision >= auth.passwordRevision(username)) this.#hash = hash;
+    return this.#hash === undefined || !equalBytes(this.#hash, hash);
+  }
+}
+
 /**
  * The permissions of one watch stream. The username is remembered, because a watch depends on the
- * user's permissions and outlives the token that created it.
+ * user's permissions and password, and outlives the token that created it.
  */
 class WatchStreamPermissions implements WatchPermissions {
+  readonly #access: Access;
   readonly #replica: Pick<ReplicaView, 'machine'>;
-  readonly #callerNow: () => Caller | AccessErrorCode;
+  readonly #headers: RequestHeaders;
   #username = '';
+  #login: StreamLogin | null = null;
 
-  constructor(replica: Pick<ReplicaView, 'machine'>, callerNow: () => Caller | AccessErrorCode) {
+  constructor(access: Access, replica: Pick<ReplicaView, 'machine'>, headers: RequestHeaders) {
+    this.#access = access;
     this.#replica = replica;
-    this.#callerNow = callerNow;
+    this.#headers = headers;
   }
 
   checkCreate(range: KeyRange): string | null {
@@ -259,10 +316,15 @@ class WatchStreamPermissions implements WatchPermissions {
     if (!isEnforced) return null;
     // Clients and gateways respond to this reason by opening a new stream, which waits for the load.
     if (isLoading) return cancelReason('bad-token');
-    const caller = this.#callerNow();
+    const caller = this.#access.callerOf(this.#headers);
     if (typeof caller === 'string') return cancelReason(caller);
     this.#username = caller.username;
+    this.#login ??= this.#access.loginOf(this.#headers);
     return this.#check(range, caller.revision);
+  }
+
+  checkLogin(): string | null {
+    return this.#login?.hasOldPassword() ? PASSWORD_CHANGED : null;
   }
 
   checkExisting(range: KeyRange): string | null {

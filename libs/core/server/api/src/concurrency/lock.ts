@@ -17,6 +17,7 @@ import {
   prefixRange,
 } from '@conclave/wire';
 import type { ApiContext, UnaryMethod } from '../context.js';
+import type { StreamLogin } from '../auth/access.js';
 import type { UnaryCall } from '../call/unary-call.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
 import { newLeaseId } from '../lease/lease.js';
@@ -47,6 +48,7 @@ export class LocalRecipeCall implements RecipeCall {
   #headers: RequestHeaders;
   #entry: QueueEntry | null = null;
   #hasReplied = false;
+  #login: StreamLogin | null = null;
 
   constructor(api: ApiContext, call: UnaryCall) {
     this.#api = api;
@@ -159,9 +161,14 @@ export class LocalRecipeCall implements RecipeCall {
     const request = RangeRequest.create(prefixRange(prefix));
     const denial = access.checkKeys(this.#headers, 'range', request);
     if (denial !== null) return this.#reject(denial);
+    this.#login ??= access.loginOf(this.#headers);
     this.#headers = { ...this.#headers, metadata: access.credentials(this.#headers) };
     this.#call.hold(() =>
-      lockQueues.wait(prefix, own, (error) => (error === null ? next() : this.#reject(error))),
+      lockQueues.wait(prefix, own, (error) => {
+        const refusal = error ?? (this.#login?.hasOldPassword() ? 'bad-token' : null);
+        if (refusal === null) next();
+        else this.#reject(refusal);
+      }),
     );
   }
 

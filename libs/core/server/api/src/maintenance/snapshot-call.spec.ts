@@ -1,6 +1,6 @@
 import { EMPTY_BYTES, Status } from '@conclave/base';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
-import { MaintenanceService, SnapshotResponse } from '@conclave/wire';
+import { AuthService, MaintenanceService, SnapshotResponse } from '@conclave/wire';
 import type { BackupSource } from '../options.js';
 import { Bench } from '../testing/bench.js';
 
@@ -44,4 +44,25 @@ test('streams the chunks and the checksum, and waits for flow-control credit', (
   });
   expect(call.messages).toEqual(expected);
   expect(call.ended?.code).toBe(Status.OK);
+});
+
+test.each([
+  { name: 'root', code: Status.UNAUTHENTICATED },
+  { name: 'ann', code: Status.OK },
+])("after a change of $name's password, root's download ends with $code", ({ name, code }) => {
+  const bench = new Bench({}, null, SOURCE);
+  bench.replica.raiseFeature(FEATURE_SUPPORTED);
+  for (const user of ['root', 'ann'])
+    bench.ok(AuthService.userAdd.path, { name: user, password: 'old' });
+  bench.ok(AuthService.userGrantRole.path, { user: 'root', role: 'root' });
+  bench.ok(AuthService.authEnable.path);
+  const { token } = bench.ok(AuthService.authenticate.path, { name: 'root', password: 'old' });
+  const root = new Map([['token', token]]);
+  const call = bench.open(MaintenanceService.snapshot.path, root);
+  call.credit = 1;
+  bench.send(call, EMPTY_BYTES);
+  bench.ok(AuthService.userChangePassword.path, { name, password: 'new' }, root);
+  call.credit = 10;
+  call.events?.drained();
+  expect(call.ended?.code).toBe(code);
 });

@@ -30,6 +30,7 @@ const BLOB_TAG = (3 << 3) | 2;
 
 export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
   protected readonly codec = SnapshotRequest;
+  readonly #checkCaller = this.api.access.adminCheck(this.call.headers);
   #startMs = 0;
   #waitingForCredit = false;
   #cancel: (() => void) | null = null;
@@ -81,6 +82,8 @@ export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
       if (failure !== null) {
         return this.end(Status.UNAVAILABLE, `conclave: snapshot: ${failure}`);
       }
+      const denial = this.#checkCaller();
+      if (denial !== null) return this.fail(denial);
       if (blob === null) return this.#last(reading);
       if (this.#send(reading.bytes - reading.offset, blob)) this.#next();
       else this.#waitingForCredit = true;
