@@ -13,6 +13,8 @@ export const ADVICE: Readonly<Record<string, string>> = {
     'The queue of logins and password changes is full. Retry with backoff, and look for a client that tries many wrong passwords.',
   'password-not-changeable':
     'Whether a user has a password is fixed at its creation. `conclavectl apply` re-creates a user that has `passwordFile` in the file.',
+  'password-changed':
+    'The watch was opened with the previous password. Log in with the new one, and resume the watch.',
   'no-passwords':
     'The member could not hash or verify a password. Check its log, and retry on another member.',
   'unknown-request':

@@ -89,6 +89,7 @@ export const ERROR_TABLE = Object.freeze({
   'password-not-changeable': row(Status.FAILED_PRECONDITION, PASSWORD_NOT_CHANGEABLE),
   // etcd's clients retry only UNAVAILABLE, and map etcd's own texts to other codes.
   'passwords-busy': row(Status.UNAVAILABLE, 'conclave: too many password checks are in progress'),
+  'password-changed': row(Status.UNAVAILABLE, 'conclave: the password has changed; log in again'),
   'no-passwords': row(
     Status.UNIMPLEMENTED,
     'conclave: password authentication is not available on this member',

@@ -46,7 +46,6 @@ export type AccessErrorCode = AuthErrorCode | 'bad-token';
 /** The number of letters before the index in a simple token. */
 export const TOKEN_LETTERS = 16;
 const CLAIMS_CACHED_MAX = 4_096;
-const PASSWORD_CHANGED = 'conclave: the password has changed; log in again';
 const BEARER = 'Bearer ';
 
 export class Access {
@@ -171,7 +170,7 @@ export class Access {
     return new WatchStreamPermissions(this, this.#replica, headers);
   }
 
-  /** For an admitted call of an administrator. The result repeats the check, but ignores the token's expiry. */
+  /** The result repeats the check of an administrator's call, but ignores the token's expiry. */
   adminCheck(headers: RequestHeaders): () => AccessErrorCode | null {
     const caller = this.callerOf(headers);
     if (typeof caller === 'string') return () => caller;
@@ -324,7 +323,7 @@ class WatchStreamPermissions implements WatchPermissions {
   }
 
   checkLogin(): string | null {
-    return this.#login?.hasOldPassword() ? PASSWORD_CHANGED : null;
+    return this.#login?.hasOldPassword() ? failureOf('password-changed').message : null;
   }
 
   checkExisting(range: KeyRange): string | null {
