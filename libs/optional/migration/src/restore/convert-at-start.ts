@@ -20,6 +20,6 @@ export async function convertEtcdData(config: EtcdPaths, probe: Probe): Promise<
   probe.log('warn', 'etcdutl did not restore all data of a Conclave backup', {
     missing: omitted.join(', '),
     advice:
-      'to keep them, stop all members and restore the original backup with conclavectl snapshot restore, which discards later writes; otherwise, create or revoke them again',
+      'to keep them, stop all members and restore the original backup with conclavectl snapshot restore, which discards later writes; otherwise, create them again',
   });
 }

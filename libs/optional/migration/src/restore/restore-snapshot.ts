@@ -29,7 +29,6 @@ import {
 import { RowWriter, copyEtcdState } from './state-rows.js';
 
 const CONCLAVE_STATE: ReadonlyMap<number | undefined, string> = new Map([
-  [RowKind.REVOCATIONS, 'revoked certificates'],
   [RowKind.V2_NODE, 'v2 keys'],
   [RowKind.QUOTA, 'quotas'],
 ]);

@@ -6,12 +6,13 @@ import { NO_PROBE, encodeUtf8 } from '@conclave/base';
 import { CONCLAVE_BUCKET } from '@conclave/snapshot';
 import { RowKind } from '@conclave/statemachine';
 import { holdsMember } from '@conclave/storage';
-import { KeyValue, WalConfChange } from '@conclave/wire';
+import { KeyValue, Revocations, WalConfChange } from '@conclave/wire';
 import { lockDirectory } from '../etcd-files/open-database.js';
 import { WalWriter } from '../testing/wal-writer.js';
 import { numberBytes, textRow, writeDatabase } from '../testing/write-database.js';
 import { convertEtcdData } from './convert-at-start.js';
 import { convertRestoredDirectory } from './restored-directory.js';
+import { RowWriter } from './state-rows.js';
 
 const CONF_CHANGE = 1;
 const root = fs.mkdtempSync(join(tmpdir(), 'etcd-restored-'));
@@ -132,10 +133,7 @@ test('an interrupted conversion never turns into an empty member', async () => {
 });
 
 test.each([
-  [
-    [RowKind.REVOCATIONS, RowKind.V2_NODE, RowKind.QUOTA],
-    ['revoked certificates, v2 keys, quotas'],
-  ],
+  [[RowKind.V2_NODE, RowKind.QUOTA], ['v2 keys, quotas']],
   [[RowKind.QUOTA], ['quotas']],
   [[RowKind.V2_HEAD, RowKind.TIMELINE], []],
   [[], []],
@@ -153,6 +151,17 @@ test.each([
   );
   expect(missing).toEqual(expected);
   expect(holdsMember(dataDir)).toBe(true);
+});
+
+test('the revoked certificates of a backup are restored', async () => {
+  restore(5);
+  const revoked = Revocations.encode({ serials: ['4a'], users: [] });
+  writeDatabase(at('member', 'snap', 'db'), { [CONCLAVE_BUCKET]: [textRow('rR', revoked)] });
+  const add = jest.spyOn(RowWriter.prototype, 'add');
+  expect(await convert()).toMatchObject({ omitted: [] });
+  const row = add.mock.calls.flat(2).find(({ key }) => key[0] === RowKind.REVOCATIONS);
+  add.mockRestore();
+  expect(Revocations.decode(row!.value).serials).toEqual(['4a']);
 });
 
 test('only one process converts a directory', async () => {

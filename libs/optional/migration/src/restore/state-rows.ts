@@ -1,9 +1,22 @@
 /** Writes the rows of a state to an engine that has no readers yet. */
-import type { DiskDone, Engine, EngineOp, EngineRow, Revision } from '@conclave/base';
+import {
+  type DiskDone,
+  type Engine,
+  type EngineOp,
+  type EngineRow,
+  type Revision,
+  toByteString,
+} from '@conclave/base';
 import { EtcdBucket } from '@conclave/bbolt';
 import { MAX_TTL_SECONDS } from '@conclave/lease';
 import { EtcdVersionConverter } from '@conclave/mvcc';
-import { CONVERTED_BUCKETS, authStatusRow, convertBucketRow } from '@conclave/statemachine';
+import { CONCLAVE_BUCKET, CONCLAVE_KEY_FORM } from '@conclave/snapshot';
+import {
+  CONVERTED_BUCKETS,
+  RowKind,
+  authStatusRow,
+  convertBucketRow,
+} from '@conclave/statemachine';
 import type { EtcdDatabase, Progress } from '@conclave/storage';
 import { Lease } from '@conclave/wire';
 
@@ -51,7 +64,7 @@ export function whenWritten(begin: (done: DiskDone) => void): Promise<void> {
 }
 
 // Converts an etcd database into the rows of a member's state: all stored key versions, the
-// compacted revision, leases, users, roles, and whether authentication is enabled.
+// compacted revision, leases, users, roles, revoked certificates, and whether authentication is enabled.
 
 /**
  * Writes all rows, and returns the state's revision. `compactRevision` is the one in the header of a
@@ -74,6 +87,13 @@ export async function copyEtcdState(
   const enabled = (await database.value('auth', 'authEnabled'))?.[0] === 1;
   const authRevision = await database.number('auth', 'authRevision');
   if (authRevision > 0) await writer.add([authStatusRow(enabled, authRevision)]);
+  // etcd keeps this row of a Conclave backup. A revocation cannot be undone, so it is never outdated.
+  const key = Uint8Array.of(RowKind.REVOCATIONS);
+  const revocations = await database.value(
+    CONCLAVE_BUCKET,
+    toByteString(CONCLAVE_KEY_FORM.prefix) + toByteString(key),
+  );
+  if (revocations !== null) await writer.add([{ key, value: revocations }]);
   const recorded = await database.compacted('finishedCompactRev');
   const latest = Math.max(recorded, await database.compacted('scheduledCompactRev'));
   const scheduled = Math.min(latest, compactRevision);
