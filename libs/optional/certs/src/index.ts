@@ -5,12 +5,12 @@ export {
   createCa,
   createCertificate,
 } from './certificate.js';
+export type { Revocation } from './list-entries.js';
 export { type FileContent, type PairFiles, settlePair } from './pair-switch.js';
 export { readCertificate, writeFiles, writePair, writeFileAtomically } from './pair-files.js';
 export { createPkcs12 } from './pkcs12.js';
 export {
   PUBLISHED_LISTS_KEY,
-  type Revocation,
   createRevocationList,
   lostRevocations,
   mergeRevocationLists,

@@ -2,22 +2,17 @@
  * Certificate revocation lists (RFC 5280 section 5). Each new list must include all entries of the
  * previous one.
  */
+import { X509Certificate, verify } from 'node:crypto';
+import { encodePem } from '@conclave/sockets';
 import type { CertificatePair } from './certificate.js';
+import { type Revocation, splitList, withEntries } from './list-entries.js';
 import { ALGORITHM, DAY_MS, loadX509, signingKey } from './signing.js';
 
-/** Other tools do not recognize the library's default PEM label. */
-const LABEL = 'X509 CRL';
 const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const LISTS = /-----BEGIN X509 CRL-----[^-]+-----END X509 CRL-----/g;
 
 /** Stored data can have signed revocation lists in this key. Nothing writes it, and members import it. */
 export const PUBLISHED_LISTS_KEY = '_conclave/revoked-certificates';
-
-export interface Revocation {
-  /** In hex. */
-  readonly serial: string;
-  readonly since: Date;
-}
 
 /** Returns a PEM list whose next update is due in `days`. Throws if `ca` cannot be parsed. */
 export async function createRevocationList(
@@ -32,24 +27,21 @@ export async function createRevocationList(
     issuer: issuer.subjectName,
     thisUpdate: new Date(nowMs),
     nextUpdate: new Date(nowMs + days * DAY_MS),
-    // Without a reason, the library writes an empty extension list, which is invalid.
-    entries: revoked.map(({ serial, since }) => ({
-      serialNumber: serial,
-      revocationDate: since,
-      reason: x509.X509CrlReason.keyCompromise,
-    })),
     extensions: [await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey)],
     signingAlgorithm: ALGORITHM,
     signingKey: await signingKey(ca.key),
   });
-  return `${x509.PemConverter.encode(list.rawData, LABEL).trim()}\n`;
+  return encodePem('X509 CRL', withEntries(Buffer.from(list.rawData), revoked, ca.key));
+}
+
+function derOf(pem: string): Buffer {
+  return Buffer.from(pem.replace(/-----[^-]+-----/g, ''), 'base64');
 }
 
 /** Returns the entries of all lists in `pem`. Throws if it has none, or a malformed one. */
 export async function readRevocationList(pem: string): Promise<readonly Revocation[]> {
-  const { X509Crl } = await loadX509();
-  const entries = (pem.match(LISTS) ?? [pem]).flatMap((list) => new X509Crl(list).entries);
-  const dates = new Map(entries.map((one) => [one.serialNumber, one.revocationDate]));
+  const entries = (pem.match(LISTS) ?? [pem]).flatMap((list) => splitList(derOf(list)).entries);
+  const dates = new Map(entries.map(({ serial, since }) => [serial, since]));
   return [...dates].map(([serial, since]) => ({ serial, since }));
 }
 
@@ -68,23 +60,20 @@ export async function mergeRevocationLists(files: readonly string[]): Promise<st
   return merged;
 }
 
-/** Returns the PEM lists in `text` that one of `cas` has signed, and ignores everything else. */
-async function signedRevocationLists(text: string, cas: readonly string[]): Promise<string> {
-  const { X509Certificate, X509Crl } = await loadX509();
-  let signed = '';
-  for (const pem of text.match(LISTS) ?? []) {
-    const verify = async (ca: string) =>
-      new X509Crl(pem).verify({ publicKey: new X509Certificate(ca) });
-    const results = await Promise.all(cas.map((ca) => verify(ca).catch(() => false)));
-    if (results.includes(true)) signed += `${pem}\n`;
+function isSignedBy(pem: string, ca: string): boolean {
+  try {
+    const { signedBytes, signature } = splitList(derOf(pem));
+    return verify('sha256', signedBytes, new X509Certificate(ca).publicKey, signature);
+  } catch {
+    return false;
   }
-  return signed;
 }
 
 /** Returns the serial numbers, without leading zeros, in the lists that a CA in `caFile` has signed. */
 export async function signedSerials(text: string, caFile: string): Promise<string[]> {
-  const signed = await signedRevocationLists(text, caFile.match(CERTIFICATES) ?? []);
-  const entries = signed === '' ? [] : await readRevocationList(signed);
+  const cas = caFile.match(CERTIFICATES) ?? [];
+  const signed = (text.match(LISTS) ?? []).filter((pem) => cas.some((ca) => isSignedBy(pem, ca)));
+  const entries = signed.length === 0 ? [] : await readRevocationList(signed.join('\n'));
   return entries.map(({ serial }) => BigInt(`0x${serial}`).toString(16));
 }
 
@@ -106,11 +95,11 @@ export async function lostRevocations(
 ): Promise<string[]> {
   const x509 = await loadX509();
   const listsIn = (file: Buffer): (Issuer & { serials: string[] })[] => {
-    const blocks = x509.PemConverter.decode(file.toString());
-    return (blocks.length > 0 ? blocks : [new Uint8Array(file)]).map((der) => {
-      const list = new x509.X509Crl(der);
+    return (file.toString().match(LISTS)?.map(derOf) ?? [file]).map((der) => {
+      const { entries, frame } = splitList(der);
+      const list = new x509.X509Crl(new Uint8Array(frame));
       const keyId = list.getExtension(x509.AuthorityKeyIdentifierExtension)?.keyId;
-      return { name: list.issuer, keyId, serials: list.entries.map((one) => one.serialNumber) };
+      return { name: list.issuer, keyId, serials: entries.map(({ serial }) => serial) };
     });
   };
   const lists = listsIn(next);

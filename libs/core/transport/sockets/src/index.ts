@@ -31,6 +31,7 @@ export { defaultCertificates, trustHostStore } from './tls/host-store.js';
 export { Tls, type TlsState } from './tls/tls.js';
 export { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
 export { type Certificate, parseCertificate } from './x509/certificate.js';
+export { type DerElement, DerReader, Tag, encodeDer, encodePem } from './x509/der.js';
 export { matchesHost } from './x509/certificate-rules.js';
 export { parseAnchors, verifyIssuers, verifyLeaf } from './x509/verify-chain.js';
 export { peerCertificate } from './tls/verify-peer.js';

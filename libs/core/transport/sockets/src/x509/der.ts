@@ -127,11 +127,12 @@ export function encodePem(label: string, bytes: Buffer): string {
   return `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n`;
 }
 
-/** Encodes an element whose content is `parts`, at most 65,535 bytes in total. */
+/** Encodes an element whose content is `parts`. */
 export function encodeDer(tag: number, ...parts: readonly (Buffer | string)[]): Buffer {
   const content = Buffer.concat(parts.map((part) => Buffer.from(part)));
   const { length } = content;
-  if (length > 0xffff) throw new Error(`DER element of ${length} bytes is too long`);
-  const long = length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
+  const digits: number[] = [];
+  for (let rest = length; rest > 0; rest >>>= 8) digits.unshift(rest & 0xff);
+  const long = [0x80 + digits.length, ...digits];
   return Buffer.concat([Buffer.from([tag, ...(length < 0x80 ? [length] : long)]), content]);
 }
