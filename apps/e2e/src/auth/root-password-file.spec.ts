@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { TestCluster } from '../testing/cluster/cluster.js';
+import { TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { healthy, runApp, until } from '../testing/process.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-root-'));
@@ -24,7 +24,7 @@ async function read(url: string, ...flags: string[]): Promise<string> {
   return outcome;
 }
 
-test('members that start together create root once, and a restart keeps its password', async () => {
+test('members that start together create root once, and a changed file must match its password', async () => {
   writeFileSync(file, 'first secret\n');
   const flags = ['--root-password-file', file, '--bcrypt-cost=4'];
   cluster = await TestCluster.start({ members: 3, flags });
@@ -36,10 +36,21 @@ test('members that start together create root once, and a restart keeps its pass
 
   writeFileSync(file, 'second secret');
   await member.process.stop();
+  const dryRun = [...memberAddressFlags(member), ...flags, '--dry-run'];
+  expect((await runApp('node', dryRun)).stdout).toContain('will refuse to start unless');
+  cluster.startMember(member);
+  await until('the member exits', () => member.process.exit !== null);
+  expect(member.process.exit).toMatchObject({ code: 1 });
+  expect(member.process.output).toContain('conclavectl user passwd root');
+
+  // The member misses this change, and must catch up before it compares.
+  const other = cluster.members[1]!.clientUrl;
+  expect(await read(other, '--user=root:first secret')).toBe('ok');
+  const passwd = ['user', 'passwd', 'root', '--interactive=false', '--user=root:first secret'];
+  await runApp('cli', [...passwd, '--endpoints', other], { input: 'second secret\n' });
   cluster.startMember(member);
   await healthy(member, 60_000);
-  expect(await read(member.clientUrl, '--user=root:first secret')).toBe('ok');
-  expect(await read(member.clientUrl, '--user=root:second secret')).toContain(
+  expect(await read(member.clientUrl, '--user=root:first secret')).toContain(
     'authentication failed',
   );
 });

@@ -15,6 +15,7 @@ import {
   memberPeerServer,
 } from './assemble-member.js';
 import { authPorts } from './auth/auth-ports.js';
+import { checkRootPassword } from './auth/root-password-record.js';
 import { enableAuthentication, readRootPassword } from './auth/root-user.js';
 import type { NodeConfig } from './config/node-config.js';
 import { reportCatchUp } from './startup/catch-up-status.js';
@@ -157,9 +158,11 @@ export class ConclaveNode {
       );
       const isAuthEnabled = (): boolean => replica.machine.auth.enabled;
       const { password } = this.#root;
-      if (password !== null)
+      if (password !== null) {
+        const ports = { replica, passwords: this.#context.auth.passwords, probe: telemetry };
+        await checkRootPassword(password, config, opened.home.locked.member, ports);
         await enableAuthentication(password, { api, probe: telemetry, isAuthEnabled });
-      else if (!isAuthEnabled())
+      } else if (!isAuthEnabled())
         throw new Error(`authentication is off: ${config.authenticationRefusal}`);
       this.#root.enabled();
     }

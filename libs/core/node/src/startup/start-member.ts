@@ -6,6 +6,8 @@ import { SYSTEM_CLOCK, statusProbe } from '@conclave/process';
 import type { Plan, StartFlags, UnusableData } from '@conclave/recovery';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { clusterId, holdsMember, memberId } from '@conclave/storage';
+import { rootPasswordWarnings } from '../auth/root-password-record.js';
+import { readRootPassword } from '../auth/root-user.js';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
 import type { NodeConfig } from '../config/node-config.js';
 import type { StartContext } from '../start-context.js';
@@ -35,8 +37,16 @@ export function startMember(
 }
 
 /** Returns what `startMember` would do now. It changes nothing, and listens on no port. */
-export function planStart(context: StartContext, features: StartupFeatures): Promise<Plan> {
-  return withStartup(context, features, true, (startup) => asPromise((done) => startup.plan(done)));
+export async function planStart(context: StartContext, features: StartupFeatures): Promise<Plan> {
+  const { config, telemetry } = context;
+  const password = config.rootPassword ?? readRootPassword(config.rootPasswordFile, telemetry);
+  const plan = await withStartup(context, features, true, (startup) =>
+    asPromise<Plan>((done) => startup.plan(done)),
+  );
+  const warnings = plan.type === 'continue' ? rootPasswordWarnings(password, config) : [];
+  return warnings.length === 0
+    ? plan
+    : { ...plan, warnings: [...warnings, ...(plan.warnings ?? [])] };
 }
 
 async function withStartup<T>(

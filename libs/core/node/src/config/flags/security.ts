@@ -69,7 +69,8 @@ export const SECURITY = defineSecurityFlags([
     'string',
     '',
     'Path to a file with the root password. If authentication is disabled, the member creates ' +
-      'the user root and enables authentication before it serves clients.',
+      'the user root and enables authentication before it serves clients. If the file has ' +
+      "changed and does not match root's password, the member refuses to start.",
     coveredBy('root-password-file'),
   ],
   [
