@@ -72,7 +72,7 @@ rotate_ca() {
 revoke() {
   [ -n "$(matching certs)" ] || fail 'COMPOSE_FILE does not list deploy/secure.yml'
   if [ -f "$1" ]; then input=$1 name=/dev/shm/user.crt user=; else input=/dev/null name=$1 user=$1; fi
-  run certs sh -ec 'cat > /dev/shm/user.crt; conclavectl certs revoke /certs/authority "$0"' "$name" < "$input" > /dev/null
+  run certs sh -ec 'cat > /dev/shm/user.crt; conclavectl certs revoke --list-only /certs/authority "$0"' "$name" < "$input" > /dev/null
   run certs
   output=$(run conclavectl certs revoke /certs ${user:+"$user"} 2>&1) && output=committed
   [ -z "$user" ] || run certs

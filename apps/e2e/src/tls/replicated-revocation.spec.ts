@@ -63,7 +63,6 @@ async function ok(...args: string[]): Promise<string> {
   return stdout;
 }
 
-const NOT_COMMITTED = 'Warning: the cluster has not confirmed the revocation';
 const failure = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) });
 
 function start(app: Bundle, name: string, flags: string[], env = {}, from = 'pki'): TestProcess {
@@ -232,13 +231,6 @@ test("a server's certificate is revoked only once all members report that it is 
         .code === 0,
   );
   expect(await revoke(at('copy/gateway.crt'))).toMatchObject(failure('all members'));
-  const list = fs.readFileSync(pki('revoked.crl'));
-  fs.cpSync(pki(), at('listed'), { recursive: true });
-  expect(await ctl('certs', 'revoke', at('listed'), at('copy/gateway.crt'))).toMatchObject({
-    ...failure('has not confirmed'),
-    stdout: expect.stringContaining('lists 2 revoked certificates'),
-  });
-  expect(fs.readFileSync(at('listed/revoked.crl'))).not.toEqual(list);
   expect(await revoke('ann')).toMatchObject({ code: 0, stderr: '' });
   expect(await results(certificateOf('user-bob'))).toEqual(ACCEPTED);
 });
@@ -355,24 +347,18 @@ test('the command fails if a flag or a variable selects a cluster that does not 
   await ok('certs', 'renew', pki(), '--users', 'root');
   await ok('certs', 'init', at('other'), '--hosts', 'localhost', '--users', 'ann');
   const args = ['certs', 'revoke', at('other'), 'ann'];
-  const stdout = expect.stringContaining('Nothing is enforced yet');
-  const incomplete = [env, { ETCDCTL_ENDPOINTS: memberUrl }, { ETCDCTL_CERT: at('deleted.crt') }];
-  for (const variables of incomplete) {
-    const result = await runApp('cli', args, { env: variables });
-    expect(result).toMatchObject({
-      code: 0,
-      stdout,
-      stderr: expect.stringContaining(NOT_COMMITTED),
-    });
-  }
-  const unset = { ...env, ETCDCTL_ENDPOINTS: '', ETCDCTL_CERT: '' };
-  expect(await runApp('cli', args, { env: unset })).toMatchObject({ code: 0, stdout, stderr: '' });
+  expect(await runApp('cli', args, { env })).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('no cluster is selected'),
+  });
   expect((await ctl('certs', 'revoke', at('other'))).code).toBe(2);
 });
 
 test('a Compose member imports the revocation list that release 0.5.0 stored in a key', async () => {
   const [ann, bob] = [certificateOf('user-ann'), certificateOf('user-bob')];
-  expect(await runApp('cli', ['certs', 'revoke', pki(), 'ann'])).toMatchObject({ code: 0 });
+  expect(await runApp('cli', ['certs', 'revoke', pki(), 'ann', '--list-only'])).toMatchObject({
+    code: 0,
+  });
   await ready(startMember());
   const list = fs.readFileSync(pki('revoked.crl'), 'utf8');
   await ok('put', '--', '_conclave/revoked-certificates', list);

@@ -31,7 +31,7 @@ test.each([
     const [client, peer] = (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`);
     const secured = await certs('init', made, '--hosts', 'localhost', '--users', 'ann,bob,eve');
     cpSync(made, kept, { recursive: true });
-    const revoked = await certs('revoke', made, 'eve');
+    const revoked = await certs('revoke', '--list-only', made, 'eve');
     expect(revoked).toMatchObject({ code: 0, stderr: '' });
     const place = {
       name: 'a',
@@ -59,7 +59,10 @@ test.each([
     try {
       await until('it serves', () => isAccepted('bob'));
       expect([await isRejected('eve'), await isAccepted('ann')]).toEqual([true, true]);
-      expect(await certs('revoke', made, 'ann')).toMatchObject({ code: 0, stderr: '' });
+      expect(await certs('revoke', '--list-only', made, 'ann')).toMatchObject({
+        code: 0,
+        stderr: '',
+      });
       await until('ann is refused', () => isRejected('ann'));
       expect([await isRejected('eve'), await isAccepted('bob')]).toEqual([true, true]);
     } catch (error) {

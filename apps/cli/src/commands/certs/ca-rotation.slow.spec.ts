@@ -36,7 +36,7 @@ beforeEach(async () => {
   root = fs.mkdtempSync(join(tmpdir(), 'conclave-certs-'));
   await (cli = new TestCli()).start();
   await certs('init', '--hosts', 'a', '--users', 'root,ann');
-  await certs('revoke', 'ann');
+  await certs('revoke', '--list-only', 'ann');
   await deploy('pki');
 });
 afterEach(() => {

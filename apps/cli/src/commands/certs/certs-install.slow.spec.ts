@@ -58,7 +58,7 @@ test("install gives only the server's key to the service user, and omits the CA'
 });
 
 test('install adds the revocation list once there is one', async () => {
-  await certs('revoke', 'ann');
+  await certs('revoke', '--list-only', 'ann');
   await install('gateway');
   expect(read('etc/revoked.crl')).toBe(read('pki/revoked.crl'));
   expect(read('etc/gateway.env')).toContain(
@@ -101,7 +101,7 @@ async function expectRejected(source: string, text: string): Promise<void> {
 }
 
 test('a CA rotation retains the old CA and its revocations until --replace-ca', async () => {
-  await certs('revoke', 'ann');
+  await certs('revoke', '--list-only', 'ann');
   await installFrom('pki');
   await cli.run(['certs', 'init', at('new'), '--hosts', 'a', '--users', 'bob']);
   const newCa = read('new/ca.crt');
@@ -111,7 +111,7 @@ test('a CA rotation retains the old CA and its revocations until --replace-ca', 
 
   fs.copyFileSync(at('pki/ca.crt'), at('new/ca.crt'));
   expect((await installFrom('new')).out).toMatch(/^Installed /);
-  await cli.run(['certs', 'revoke', at('new'), 'bob']);
+  await cli.run(['certs', 'revoke', '--list-only', at('new'), 'bob']);
   await expectRejected('new', 'concatenate the lists');
   const newList = read('new/revoked.crl');
   fs.appendFileSync(at('new/revoked.crl'), read('pki/revoked.crl'));
@@ -126,7 +126,7 @@ test('a CA rotation retains the old CA and its revocations until --replace-ca', 
 
 test('install updates every role on the host, or reports those that it leaves', async () => {
   await install('member', 'gateway', 'user-root');
-  await certs('revoke', 'ann');
+  await certs('revoke', '--list-only', 'ann');
   await certs('rotate-ca', '--stage', 'trust');
   const { out } = await install('member');
   expect(out).toContain('gateway.env has changed; restart');
@@ -172,10 +172,10 @@ test('an expired CA is dropped without a flag', async () => {
 });
 
 test('install replaces a revocation list only with a complete one', async () => {
-  await certs('revoke', 'ann');
+  await certs('revoke', '--list-only', 'ann');
   const older = read('pki/revoked.crl');
   expect((await installFrom('pki')).out).toContain('Installed the revocation list');
-  await certs('revoke', 'root');
+  await certs('revoke', '--list-only', 'root');
   expect((await installFrom('pki')).out).toContain('Replaced the revocation list');
   fs.writeFileSync(at('pki/revoked.crl'), older);
   await expectRejected('pki', 'lacks serial');
@@ -228,6 +228,6 @@ test('OpenSSL reads an exported certificate with the printed password, until it 
   const pfx = fs.readFileSync(file);
   expect(() => createSecureContext({ pfx, passphrase: 'wrong' })).toThrow('mac verify failure');
   expect(access('pki/user-ann.p12')[1]).toBe(0o600);
-  await certs('revoke', 'ann');
+  await certs('revoke', '--list-only', 'ann');
   expect(fs.existsSync(file)).toBe(false);
 });

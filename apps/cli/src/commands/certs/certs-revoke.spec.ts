@@ -3,41 +3,54 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CommandCall } from '../../shared/command.js';
 import { Endpoints } from '../../shared/connection/endpoints.js';
+import { CapturedOutput } from '../../testing/cli.js';
 import { initCertificates } from './certificate-directory.js';
 import { certsRevoke } from './certs-revoke.js';
 
-const NAMED = { ETCDCTL_ENDPOINTS: 'https://a.invalid:2379' };
+const ENDPOINTS = { ETCDCTL_ENDPOINTS: 'https://127.0.0.1:1' };
+let [parent, directory] = ['', ''];
+const at = (name: string): string => join(directory, name);
+const asRoot = () => ({ ETCDCTL_CERT: at('user-root.crt'), ETCDCTL_KEY: at('user-root.key') });
 
-test.each([
-  { what: 'an unreachable cluster', missing: null, reason: 'connection refused' },
-  { what: 'a missing key', missing: 'user-root.key', reason: 'cannot connect' },
-  { what: 'a missing certificate', missing: 'user-root.crt', reason: 'cannot connect' },
-])('$what is an error only if a variable names the cluster', async ({ missing, reason }) => {
+beforeEach(async () => {
   jest.spyOn(Endpoints.prototype, 'request').mockRejectedValue(new Error('connection refused'));
-  const parent = fs.mkdtempSync(join(tmpdir(), 'revoke-'));
-  const directory = join(parent, 'pki');
+  parent = fs.mkdtempSync(join(tmpdir(), 'revoke-'));
+  directory = join(parent, 'pki');
   await initCertificates({ directory, hosts: ['localhost'], users: ['root', 'ann'], days: 1 });
-  if (missing !== null) fs.rmSync(join(directory, missing));
-  const out = { print() {}, line() {}, flush() {} };
-  const err = { print: jest.fn(), line: jest.fn(), flush() {} };
-  const revoke = (more: object) => {
-    const environment = {
-      ETCDCTL_CERT: join(directory, 'user-root.crt'),
-      ETCDCTL_KEY: join(directory, 'user-root.key'),
-      ...more,
-    };
-    return certsRevoke({
-      args: [directory, 'ann'],
-      environment,
-      out,
-      err,
-    } as unknown as CommandCall);
-  };
-  const text = expect.stringContaining(`has not confirmed the revocation: ${reason}`);
-  expect(await revoke(NAMED)).toBe(1);
-  expect(err.line).toHaveBeenCalledWith(text);
-  expect(fs.existsSync(join(directory, 'revoked.crl'))).toBe(true);
-  expect(await revoke({})).toBe(0);
-  expect(err.print).toHaveBeenCalledWith(text);
-  fs.rmSync(parent, { recursive: true });
+});
+afterEach(() => fs.rmSync(parent, { recursive: true }));
+
+async function revoke(environment: object, ...flags: string[]) {
+  const [out, err] = [new CapturedOutput(), new CapturedOutput()];
+  const call = { args: [directory, 'ann', ...flags], environment, out, err };
+  const code = await certsRevoke(call as unknown as CommandCall);
+  return { code, err: err.captured, hasList: fs.existsSync(at('revoked.crl')) };
+}
+
+test.each([{}, ENDPOINTS])('with %j and no certificate, nothing changes', async (environment) => {
+  const err = expect.stringMatching(/--endpoints.*--list-only/);
+  expect(await revoke(environment)).toEqual({ code: 2, err, hasList: false });
+  expect(fs.existsSync(at('user-ann.crt'))).toBe(true);
+});
+
+test.each([{}, ENDPOINTS])('with %j, an unreachable cluster is an error', async (environment) => {
+  const err = expect.stringContaining('has not confirmed the revocation: connection refused');
+  expect(await revoke({ ...asRoot(), ...environment })).toEqual({ code: 1, err, hasList: true });
+});
+
+test.each(['user-root.key', 'user-root.crt'])('a missing %s is an error', async (name) => {
+  fs.rmSync(at(name));
+  expect((await revoke(asRoot())).code).not.toBe(0);
+});
+
+test('--list-only ignores the variables, and rejects a connection flag', async () => {
+  expect(await revoke({}, '--list-only', '--endpoints=a')).toMatchObject({
+    code: 2,
+    hasList: false,
+  });
+  expect(await revoke({ ...asRoot(), ...ENDPOINTS }, '--list-only')).toEqual({
+    code: 0,
+    err: '',
+    hasList: true,
+  });
 });

@@ -1,6 +1,7 @@
 /**
  * `conclavectl certs revoke` (ADR 44). It commits the revocation in the cluster, and adds it to the
- * directory's revocation list for the servers that read only such files.
+ * directory's revocation list for the servers that read only such files. It succeeds without a commit
+ * only with `--list-only`.
  */
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -41,54 +42,28 @@ import { isHostsDirectory, revokedByMember } from './issued-serials.js';
 
 export const certsRevoke = withFileErrors('certs', revoke, failureText);
 
-const NOT_CONFIRMED = 'the cluster has not confirmed the revocation';
-
-interface RevokeCall extends RevocationOptions, Pick<CommandCall, 'out' | 'err'> {
+interface RevokeCall extends RevocationOptions, Pick<CommandCall, 'out'> {
   /** Also revokes a certificate that has open peer connections. */
   readonly force: boolean;
-  /** Only variables select the cluster, and the operator distributes the list, so it needs no commit. */
-  readonly isListUseful: boolean;
-  /** Whether a variable has the cluster's address. Otherwise, the default address is only a guess. */
-  readonly hasEndpoints: boolean;
 }
 
-async function revoke({ args, environment, out, err }: CommandCall): Promise<void> {
+async function revoke({ args, environment, out }: CommandCall): Promise<void> {
   const flags = orUsageError(readFlags(args, [...CONNECTION, ...CERTS_REVOKE]));
   const [path, ...names] = flags.words;
   if (!path) throw new UsageError('certs revoke requires a DIR argument');
   const directory = resolve(path);
-  const hasEndpoints = ['ENDPOINTS', 'DISCOVERY_SRV'].some(
-    (name) => environment[`CONCLAVECTL_${name}`] || environment[`ETCDCTL_${name}`],
-  );
-  const isListUseful =
-    !hasConnectionFlag(flags) && !isHostsDirectory(directory) && signsList({ directory, names });
   const days = orUsageError(readDays(flags));
-  const force = flags.bool('force');
-  const options = { directory, names, days, out, err, force, isListUseful, hasEndpoints };
-  let cluster: Endpoints | null = null;
-  let connectError: unknown = null;
-  try {
-    cluster = connect(directory, flags, environment);
-  } catch (error) {
-    if (!isListUseful) throw error;
-    connectError = error;
-  }
-  if (names.length === 0 && (cluster === null || !existsSync(listIn(directory)))) {
+  const options = { directory, names, days, out, force: flags.bool('force') };
+  const isListOnly = flags.bool('list-only');
+  if (names.length === 0 && (isListOnly || !existsSync(listIn(directory)))) {
     throw new UsageError('certs revoke requires a user name or a certificate file');
   }
+  if (isListOnly && hasConnectionFlag(flags))
+    throw new UsageError('--list-only does not connect to a cluster; remove the connection flags');
+  const cluster = isListOnly ? null : connect(directory, flags, environment);
   await withDirectoryLock(directory, async () => {
     if (cluster !== null) return revokeInCluster(cluster, options).finally(() => cluster.close());
     out.line(offlineText(directory, await revokeCertificates(options)));
-    if (connectError !== null) {
-      const reason = `${NOT_CONFIRMED}: cannot connect: ${failureText(connectError)}`;
-      const advice = 'Correct the variables. If you need only the list, unset them.';
-      if (hasEndpoints) throw new Error(`${reason}\n${advice}`, { cause: connectError });
-      err.print(`Warning: ${reason}`);
-    } else if (hasEndpoints || settingOf(flags, environment, 'cert') !== '') {
-      err.print(
-        `Warning: ${NOT_CONFIRMED}: the variables name no client certificate from the CA in ${directory}`,
-      );
-    }
   });
 }
 
@@ -101,13 +76,16 @@ function signsList({ directory, names }: Omit<RevocationOptions, 'days'>): boole
 }
 
 /**
- * Returns null if no cluster is selected. The variables of a shell may be meant for another cluster, which
+ * Throws if no cluster is selected. The variables of a shell may be meant for another cluster, which
  * has users of the same names, so they count only if their certificate is from the directory's CA.
  */
-function connect(directory: string, flags: Flags, environment: Environment): Endpoints | null {
+function connect(directory: string, flags: Flags, environment: Environment): Endpoints {
   const certFile = settingOf(flags, environment, 'cert');
   const isUnrelated = certFile === '' || (existsSync(certFile) && !isIssuedIn(directory, certFile));
-  if (isUnrelated && !hasConnectionFlag(flags)) return null;
+  if (isUnrelated && !hasConnectionFlag(flags))
+    throw new UsageError(
+      `no cluster is selected, so nothing was revoked; pass --endpoints, or set ETCDCTL_CERT to a certificate from the CA in ${directory}. To write only the revocation list, add --list-only`,
+    );
   const asRoot = certFile === '' ? userSettings(directory, 'user-root') : [];
   const defaults = Object.fromEntries(
     asRoot.map(([flag, file]) => [`ETCDCTL_${flag.toUpperCase()}`, file]),
@@ -137,7 +115,7 @@ async function revokeInCluster(cluster: Endpoints, call: RevokeCall): Promise<vo
     // The revocation may include the certificate of this connection, so it is the last request.
     await commitRevocation(cluster, plan, call.force);
   } catch (error) {
-    return fallBackToList(call, plan, error);
+    return failWithList(call, plan, error);
   }
   out.print(`The cluster has committed the revocation of ${names.join(', ') || listIn(directory)}`);
   if (signsList(call)) out.print(summaryText(await writeRevocations(call, plan)));
@@ -152,32 +130,22 @@ function retireUsers(call: RevokeCall, { users }: RevocationPlan): void {
     out.print(`To regain access as root, run: conclavectl certs renew ${directory} --users root`);
 }
 
-async function fallBackToList(
+async function failWithList(
   call: RevokeCall,
   plan: RevocationPlan,
   cause: unknown,
-): Promise<void> {
-  const { directory, out, err, isListUseful, hasEndpoints } = call;
-  const reason = `${NOT_CONFIRMED}: ${failureText(cause)}`;
+): Promise<never> {
+  const reason = `the cluster has not confirmed the revocation: ${failureText(cause)}`;
   const failure = (advice: string): Error => new Error(`${reason}\n${advice}`, { cause });
   // Servers may load the list, and every later revocation commits it.
   if (reason.includes(CERTIFICATE_IN_USE)) throw failure('Nothing was changed.');
   const advice = adviceAfter(plan);
-  if (plan.hasServer && !isListUseful) throw failure(advice);
-  const summary = signsList(call) ? await writeRevocations(call, plan) : null;
-  try {
-    if (summary !== null && isListUseful && !hasEndpoints) {
-      out.line(offlineText(directory, summary));
-      err.print(`Warning: ${reason}`);
-    } else {
-      if (summary !== null) out.print(summaryText(summary));
-      throw failure(
-        `${advice} Until then, only a server's --client-crl-file can reject the certificates.`,
-      );
-    }
-  } finally {
-    retireUsers(call, plan);
-  }
+  if (plan.hasServer) throw failure(advice);
+  if (signsList(call)) call.out.print(summaryText(await writeRevocations(call, plan)));
+  retireUsers(call, plan);
+  throw failure(
+    `${advice} Until then, only a server's --client-crl-file can reject the certificates.`,
+  );
 }
 
 function adviceAfter({ hasServer }: RevocationPlan): string {
@@ -194,12 +162,12 @@ function offlineText(directory: string, summary: RevocationSummary): string {
   const head = `${summaryText(summary)}\nNothing is enforced yet, because no cluster has committed the revocation.`;
   if (isHostsDirectory(directory)) {
     return [
-      `${head} Run this command on a host.`,
+      `${head} Run this command on a host, without --list-only.`,
       "If the hosts lack the CA's key, copy pki to them, and run on one: docker compose run --rm conclavectl certs revoke pki",
     ].join('\n');
   }
   return [
-    `${head} Repeat this command with --endpoints, or give every server the list:`,
+    `${head} Repeat this command with --endpoints instead of --list-only, or give every server the list:`,
     `conclave-node: ${flagsText(revocationSettings(directory, 'member'))}`,
     `conclave-gateway: ${flagsText(revocationSettings(directory, 'gateway'))}`,
     'With these flags, later lists apply without a restart. Existing connections stay open.',

@@ -61,12 +61,10 @@ A stage can be repeated, also after an interruption. A stage that is out of orde
     flags: CERTS_REVOKE,
     connects: true,
     about: `Revokes every certificate that each user has been issued so far, and those in
-DIR/revoked.crl. USER can also be the path of a certificate file. With a connection flag, the
-command fails unless the cluster commits the revocation, which cannot be undone. It uses root's
-certificate in DIR by default. Variables have the same effect if they name the endpoints and a
-client certificate from the CA in DIR, or the endpoints and a file that cannot be read. With other
-variables, it only warns if the cluster does not confirm the revocation. It also adds
-the certificates that DIR records to DIR/revoked.crl.`,
+DIR/revoked.crl. USER can also be the path of a certificate file. The command fails unless the
+cluster commits the revocation, which cannot be undone. Select the cluster with a connection flag,
+or with variables that name a client certificate from the CA in DIR. It uses root's certificate in
+DIR by default. It also adds the certificates that DIR records to DIR/revoked.crl.`,
     examples: ['certs revoke pki ann --endpoints https://10.0.0.1:2379'],
     words: ['dir', 'file'],
     load: async () => (await import('./certs-revoke.js')).certsRevoke,

@@ -11,6 +11,7 @@ export const CERTS_REVOKE = [
   ...CERTS.filter(({ name }) => name === 'days'),
   ...flagsOf([
     ['force', '', '', 'disconnect the gateways and other hosts that still use the certificate'],
+    ['list-only', '', '', 'only write DIR/revoked.crl, which has no effect until servers load it'],
   ]),
 ];
 
