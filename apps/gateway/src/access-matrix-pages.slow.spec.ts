@@ -129,31 +129,26 @@ class Port implements CallHandler {
 let port: Port;
 afterEach(() => new Promise<void>((done) => port.endpoints.shutdown(0, done)));
 
-const under = (pattern: RegExp): Request[] => REQUESTS.filter(({ path }) => pattern.test(path));
-
 test.each([
-  ['a certificate', true, true, {}, []],
-  ['a certificate, without authentication', true, false, {}, []],
-  ['a certificate and a token, without authentication', true, false, TOKEN, []],
-  ['a certificate and a token', true, true, TOKEN, under(/^\/v[23]/)],
-  ['a token', false, true, TOKEN, under(/^\/v[23]/)],
-  ['a password', false, true, PASSWORD, under(/^\/v2/)],
-  ['no credentials, without authentication', false, false, {}, under(/^\/v[23]/)],
-])(
-  'HTTP requests with %s',
-  async (_what, hasCertificate, isAuthEnabled, credentials, forOtherSites) => {
-    port = new Port(hasCertificate, isAuthEnabled);
-    for (const isHttp2 of [false, true]) {
-      for (const page of [...TRUSTED_PAGES, ...FOREIGN_PAGES, LINK]) {
-        const expected = (TRUSTED_PAGES as object[]).includes(page) ? REQUESTS : forOtherSites;
-        expect([page, await port.served(REQUESTS, { ...page, ...credentials }, isHttp2)]).toEqual([
-          page,
-          expected,
-        ]);
-      }
+  ['a certificate', true, true, {}],
+  ['a certificate, without authentication', true, false, {}],
+  ['a certificate and a token, without authentication', true, false, TOKEN],
+  ['a certificate and a token', true, true, TOKEN],
+  ['a token', false, true, TOKEN],
+  ['a password', false, true, PASSWORD],
+  ['no credentials, without authentication', false, false, {}],
+])('HTTP requests with %s', async (_what, hasCertificate, isAuthEnabled, credentials) => {
+  port = new Port(hasCertificate, isAuthEnabled);
+  for (const isHttp2 of [false, true]) {
+    for (const page of [...TRUSTED_PAGES, ...FOREIGN_PAGES, LINK]) {
+      const expected = (TRUSTED_PAGES as object[]).includes(page) ? REQUESTS : [];
+      expect([page, await port.served(REQUESTS, { ...page, ...credentials }, isHttp2)]).toEqual([
+        page,
+        expected,
+      ]);
     }
-  },
-);
+  }
+});
 
 test('gRPC and WebSockets with a certificate and a cookie', async () => {
   port = new Port(true, true);
@@ -170,7 +165,7 @@ test('gRPC and WebSockets with a certificate and a cookie', async () => {
   }
 });
 
-test('with a certificate, another site can only link to the console', async () => {
+test('another site can link only to the console, the health checks, the metrics and the version', async () => {
   port = new Port(true, true);
   for (const path of [...PUBLIC_PATHS, '/a-later-route']) {
     const { status } = await new HttpConnections(port, false).send(0, {
@@ -178,7 +173,10 @@ test('with a certificate, another site can only link to the console', async () =
       path,
       headers: LINK,
     });
-    expect([path, status === 403]).toEqual([path, path !== '/console/']);
+    expect([path, status === 403]).toEqual([
+      path,
+      !/^\/(console|health|livez|readyz|metrics|version)/.test(path),
+    ]);
   }
 });
 

@@ -235,7 +235,7 @@ describe('a client port', () => {
     socket.on('data', (bytes) => (text ??= String(bytes))).on('error', () => (text ??= ''));
     socket.on('close', () => (text ??= ''));
     await once(socket, 'connect');
-    socket.write(`GET ${path} HTTP/1.1\r\nHost: test\r\n\r\n`);
+    socket.write(`GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`);
     await until(() => {
       stage.links.advance(20);
       return text !== null;

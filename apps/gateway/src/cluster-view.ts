@@ -27,12 +27,14 @@ const NAMES: Readonly<Record<number, AlarmName>> = {
 
 export class ClusterView implements NodeView {
   readonly #router: Router;
+  readonly #links: { readonly isAuthEnabled: boolean };
   #versions: NodeVersions = { server: ETCD_VERSION, cluster: null, storage: null };
   #alarms: readonly AlarmName[] = [];
   #clusterId: string | null = null;
   #timer: NodeJS.Timeout | null = null;
 
-  constructor(router: Router) {
+  constructor(router: Router, links: { readonly isAuthEnabled: boolean }) {
+    this.#links = links;
     this.#router = router;
   }
 
@@ -90,6 +92,10 @@ export class ClusterView implements NodeView {
 
   alarms(): readonly AlarmName[] {
     return this.#alarms;
+  }
+
+  isAuthEnabled(): boolean {
+    return this.#links.isAuthEnabled;
   }
 
   hasLeader(): boolean {

@@ -121,9 +121,8 @@ export class Gateway {
     );
     const memoryCapacity = gatewayCapacity(hardLimits());
     const corePorts = { ...ports, memoryCapacity, dial, ready: () => this.#ready(), revoked: tls };
-    const core = new GatewayCore(options, corePorts, config.endpoints);
-    this.#core = core;
-    this.#view = new ClusterView(core.router);
+    const core = (this.#core = new GatewayCore(options, corePorts, config.endpoints));
+    this.#view = new ClusterView(core.router, core.links);
     this.#loop = heartbeat(periodicWork(core, beats), options.silentMs, ports);
     this.#loop.start();
     this.#finders = tokenClients(config.discovery).map(
@@ -138,6 +137,7 @@ export class Gateway {
     this.#endpoints = new ClientEndpoints(
       {
         ...config,
+        advertiseClientURLs: config.advertiseClientUrls,
         limits: { ...config.limits, checkMessageMemory: messageMemoryCheck() },
         requestTimeoutMs: options.requestTimeoutMs,
         certificateIsUser: config.clientTls?.clientCertAuth ?? false,

@@ -189,7 +189,7 @@ test('response headers match those of etcd', async () => {
     'access-control-allow-headers',
   ];
   const headersOf = async (target: Target, path: string): Promise<unknown[]> => {
-    const request = { path, body: '{"physical":true', headers: { Origin: 'http://x' } };
+    const request = { path, body: '{"physical":true' };
     const { headers } = await sendHttp(target.client.endpoint, request);
     return names.map((name) => headers[name]);
   };
@@ -258,7 +258,7 @@ test('a 20 MB body is rejected without retaining memory', async () => {
 });
 
 const post = (path: string, body: string, more = '', version = '1.1'): string =>
-  `POST ${path} HTTP/${version}\r\nHost: a\r\nContent-Length: ${body.length}\r\n${more}\r\n${body}`;
+  `POST ${path} HTTP/${version}\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n${more}\r\n${body}`;
 
 /** Returns the status lines and JSON bodies of all responses on a connection. */
 function shown(text: string): string[] {
@@ -275,7 +275,7 @@ test.each([
     [
       post('/v3/kv/put', '{"key":"cGlwZQ==","value":"MQ=="}') +
         post(P, '{"key":"cGlwZQ=="}') +
-        `POST ${P} HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n7\r\n{"key":\r\n`,
+        `POST ${P} HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n7\r\n{"key":\r\n`,
       '7\r\n"YQ=="}\r\n0\r\n\r\n',
     ],
     false,
@@ -283,8 +283,12 @@ test.each([
   ['HTTP/1.0', [post(P, K, '', '1.0')], true],
   ['HTTP/1.0 with keep-alive', [post(P, K, 'Connection: keep-alive\r\n', '1.0')], false],
   ['Connection: close', [post(P, K, 'Connection: close\r\n')], true],
-  ['no body at all', [`POST ${P} HTTP/1.1\r\nHost: a\r\n\r\n`], false],
-  ['an invalid length', [`POST ${P} HTTP/1.1\r\nHost: a\r\nContent-Length: x\r\n\r\n{}`], true],
+  ['no body at all', [`POST ${P} HTTP/1.1\r\nHost: localhost\r\n\r\n`], false],
+  [
+    'an invalid length',
+    [`POST ${P} HTTP/1.1\r\nHost: localhost\r\nContent-Length: x\r\n\r\n{}`],
+    true,
+  ],
 ])('%s is handled as by etcd', async (_, parts, isClosed) => {
   const requests = parts.join('').split('POST ').length - 1;
   // Each response has a status line and a body.
@@ -302,7 +306,7 @@ test.each([
 });
 
 test('an incomplete body is awaited, and released when its connection closes', async () => {
-  const half = `POST ${P} HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{"key":"YQ=`;
+  const half = `POST ${P} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{"key":"YQ=`;
   for (const target of targets.ours) {
     expect(await sendRawBytes(target.client.endpoint, [half], { isComplete: () => true })).toEqual({
       text: '',

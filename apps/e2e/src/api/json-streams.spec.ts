@@ -208,7 +208,7 @@ test('watches are removed however their clients disconnect', async () => {
     await until('they are counted', async () => (await watchers(target)) > 0);
     for (const made of left) made.close();
     await until('they are gone', async () => (await watchers(target)) === 0);
-    const head = `POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: ${A.length}\r\n\r\n`;
+    const head = `POST /v3/watch HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${A.length}\r\n\r\n`;
     const cut = await sendRawBytes(target.client.endpoint, [head + A], { halfClose: true });
     expect(cut).toMatchObject({ isClosed: true });
     await until('the last watch is removed', async () => (await watchers(target)) === 0);

@@ -55,6 +55,7 @@ export const PUBLIC_PATHS = [
   '/conclave/calls',
   '/console/',
   '/debug/pprof/',
+  '/debug/recovery',
   '/debug/top',
   '/debug/vars',
   '/health',
@@ -74,9 +75,13 @@ const ENDPOINT_PACKAGES = [
 ];
 
 /** Returns the paths in the source of the endpoints, because most endpoints have no table of routes. */
-export function pathsInSource(): string[] {
-  return ENDPOINT_PACKAGES.flatMap((name) => {
-    const folder = join(__dirname, '../../../../libs', name, 'src');
+export function pathsInSource(packages = ENDPOINT_PACKAGES): string[] {
+  return packages.flatMap((name) => {
+    const folder = join(
+      __dirname,
+      '../../../../libs',
+      name.includes('/src') ? name : `${name}/src`,
+    );
     const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
       (file) => file.endsWith('.ts') && !/spec|testing/.test(file),
     );

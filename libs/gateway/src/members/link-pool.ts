@@ -120,6 +120,11 @@ export class LinkPool {
     return this.#timeline.summary;
   }
 
+  /** As last reported by the most current member. */
+  get isAuthEnabled(): boolean {
+    return this.#auth.isAuthEnabled;
+  }
+
   /** Delays the first choice of a cluster briefly, until `suggest` is called. */
   expectDiscovery(): void {
     this.#publishedId = 'unread';

@@ -8,7 +8,7 @@ import { CLIENT_SOCKET_PATH, ClientSockets, socketLimits } from './socket/client
 
 /** Serves JSON under `/v3/` (`--enable-grpc-gateway`). */
 export const jsonEndpoint: EndpointFactory = ({ limits, services, guard }) => {
-  const json = new JsonGateway(limits.derive(jsonGatewayLimits), services, guard);
+  const json = new JsonGateway(limits.derive(jsonGatewayLimits), services);
   const sockets = new JsonSockets(json, guard);
   return {
     handle: (request, response, path) => json.handle(request, response, path),

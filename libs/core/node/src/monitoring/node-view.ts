@@ -15,6 +15,7 @@ export function nodeView(replica: Replica, etcdVersion: string): NodeView {
     alarms: () => replica.machine.alarms.map((a) => ALARM_NAMES[a.alarm] ?? 'UNKNOWN'),
     hasLeader: () => replica.leaderId !== 0n,
     isLearner: () => replica.isLearner,
+    isAuthEnabled: () => replica.machine.auth.isEnforced,
     debugVars: () => ({ 'raft.status': raftStatus(replica) }),
   };
 }

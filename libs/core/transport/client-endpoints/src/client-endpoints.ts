@@ -25,10 +25,10 @@ import {
   identityOf,
 } from '@conclave/sockets';
 import { ElectionService, EtcdError, WatchService } from '@conclave/wire';
-import { readAuthStatus } from './services/auth-status.js';
 import { etcdServices } from './services/etcd-services.js';
 import { HealthHttp, type StoreCheck, storeCheck } from './health/health-http.js';
 import { HealthHandler } from './health/health-service.js';
+import { HostCheck, type HostCheckOptions } from './http/host-check.js';
 import { HttpGuard } from './http/http-guard.js';
 import { Http2Bridge } from './http/http2-bridge.js';
 import { type HttpExtension, httpRouter } from './http/http-router.js';
@@ -36,10 +36,9 @@ import type { NodeView } from './node-view.js';
 import type { Endpoint, EndpointFactory } from './endpoint.js';
 import { EndpointLimits } from './endpoint-limits.js';
 
-export interface ClientEndpointsOptions {
+export interface ClientEndpointsOptions extends HostCheckOptions {
   readonly limits?: Partial<GrpcLimits>;
   readonly cors?: readonly string[];
-  readonly hostWhitelist?: readonly string[];
   /** `--metrics=extensive`. */
   readonly extensiveMetrics?: boolean;
   /** `--warning-unary-request-duration`, in milliseconds; 0 or absent: slow requests are not logged. */
@@ -107,6 +106,7 @@ export class ClientEndpoints {
   readonly #metricsHttp: Http1Server;
   readonly #optional: readonly Endpoint[];
   readonly #health: HealthHandler;
+  readonly #hosts: HostCheck;
   readonly #limits: EndpointLimits;
   readonly #probe: Probe;
   readonly #input: InputScheduler;
@@ -156,12 +156,8 @@ export class ClientEndpoints {
       else done('the server is not ready to serve clients');
     };
     const routes = { health: new HealthHttp(view, check, probe), view, probe, exposition };
-    const guard = new HttpGuard({
-      cors: options.cors ?? ANY,
-      hosts: options.hostWhitelist ?? ANY,
-      checkAuthEnabled: (done) =>
-        void readAuthStatus(handler).then((status) => done(status.ok && status.enabled)),
-    });
+    this.#hosts = new HostCheck(options, () => view.isAuthEnabled?.() === true);
+    const guard = new HttpGuard(options.cors ?? ANY, this.#hosts);
     const context = { services, handler, limits: this.#limits, guard, view, probe };
     this.#optional = optional.map((create) => create(context));
     const extension: HttpExtension = (...request) =>
@@ -197,6 +193,7 @@ export class ClientEndpoints {
     this.#listeners.set(protocols, listener);
     const bound = await listener.listen(url);
     if (protocols !== 'metrics') this.#servesClients = true;
+    this.#hosts.listening(bound);
     return bound;
   }
 

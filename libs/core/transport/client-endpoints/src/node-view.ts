@@ -21,6 +21,8 @@ export interface NodeView {
   alarms(): readonly AlarmName[];
   hasLeader(): boolean;
   isLearner(): boolean;
+  /** True only if authentication is known to be enabled. */
+  isAuthEnabled?(): boolean;
   /** Only on a gateway: a linked member has a leader, or an election has only just begun. */
   reachesCluster?(): boolean;
   /** Only on a gateway: calls `done` with null if every member responds and has a leader, or else with the reason. */

@@ -49,7 +49,6 @@ async function start(limits: Partial<JsonGatewayLimits> = {}): Promise<void> {
   gateway = new JsonGateway(
     { ...jsonGatewayLimits(grpcLimits({ messageBytesMax: 1 << 20 })), ...limits },
     services,
-    { checkOrigin: () => null },
   );
   const created = createServer((q, a) => {
     a.on('error', () => undefined);

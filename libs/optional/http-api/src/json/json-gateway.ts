@@ -16,7 +16,7 @@ import {
   assertDefined,
 } from '@conclave/base';
 import { AuthService, METHODS_BY_HTTP_PATH, type MethodDescriptor } from '@conclave/wire';
-import { type HttpGuard, redirect } from '@conclave/client-endpoints';
+import { redirect } from '@conclave/client-endpoints';
 import type { ResponseSink } from '../http-output.js';
 import { type LoginResult, PasswordLogins, basicCredentials } from '../password-logins.js';
 import { type JsonGatewayLimits, readJsonHeaders, sendStatus } from './json-protocol.js';
@@ -30,18 +30,12 @@ export class JsonGateway implements JsonExchangeHost {
   readonly limits: JsonGatewayLimits;
   readonly #methods: ReadonlyMap<string, JsonMethod>;
   readonly #open = new Set<JsonExchange>();
-  readonly #guard: Pick<HttpGuard, 'checkOrigin'>;
   readonly #logins: PasswordLogins;
   #heldBytes = 0;
 
   /** `services` holds the gRPC handlers by service name. */
-  constructor(
-    limits: JsonGatewayLimits,
-    services: ReadonlyMap<string, CallHandler>,
-    guard: Pick<HttpGuard, 'checkOrigin'>,
-  ) {
+  constructor(limits: JsonGatewayLimits, services: ReadonlyMap<string, CallHandler>) {
     this.limits = limits;
-    this.#guard = guard;
     const auth = assertDefined(services.get(AuthService.authenticate.service), 'Auth is served');
     this.#logins = new PasswordLogins(auth);
     const plans = new MessagePlans();
@@ -129,9 +123,9 @@ export class JsonGateway implements JsonExchangeHost {
     { method, metadata, peer, http }: RequestHeaders,
   ): Promise<LoginResult> | null {
     const basic = basicCredentials(request.headers.authorization);
-    // In these requests, the password is for a proxy. A browser then attaches it for any page.
+    // In these requests, the password is for a proxy.
     const isForProxy = metadata.has('token') || method === AuthService.authenticate.path;
-    if (basic === null || isForProxy || this.#guard.checkOrigin(request) !== null) return null;
+    if (basic === null || isForProxy) return null;
     return this.#logins.verifiedLogin(basic, { metadata, peer, ...(http && { http }) });
   }
 

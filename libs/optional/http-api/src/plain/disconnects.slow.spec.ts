@@ -28,7 +28,9 @@ describe.each(SERVERS)('on a %s', (server) => {
       resume = () => submit.apply(this, args);
     });
     const socket = connect(bench.port, '127.0.0.1');
-    socket.write(`${line} HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+    socket.write(
+      `${line} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
+    );
     await bench.until(() => held !== null);
     socket.destroy();
     await bench.until(() => bench.endpoints.callCount === 0);

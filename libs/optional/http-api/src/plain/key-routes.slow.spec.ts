@@ -139,7 +139,7 @@ describe.each(SERVERS)('on a %s', (server) => {
       expect(outcome).toBe('413 too-large');
     }
     const socket = connect(bench.port, '127.0.0.1');
-    socket.write('PUT /api/keys/k HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\nhalf');
+    socket.write('PUT /api/keys/k HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\nhalf');
     await bench.until(() => bench.endpoints.callCount === 1);
     socket.destroy();
     await bench.until(() => bench.endpoints.callCount === 0);

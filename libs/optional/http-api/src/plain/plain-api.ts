@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
 import { assertDefined, jsonText } from '@conclave/base';
 import { httpExemption } from '@conclave/overload';
-import type { EndpointFactory, HttpGuard } from '@conclave/client-endpoints';
+import type { EndpointFactory } from '@conclave/client-endpoints';
 import { AuthService, type RangeResponse } from '@conclave/wire';
 import { BodyReader } from '../body-reader.js';
 import { PasswordLogins } from '../password-logins.js';
@@ -108,12 +108,12 @@ function sendOpenApi({ exchange }: ApiRequest): void {
 
 /** A program with a memory limit passes a share of it as `subscriberBytesMax`. */
 export function plainEndpoint(overrides: Partial<PlainLimits> = {}): EndpointFactory {
-  return ({ limits, services, handler, guard }) => {
+  return ({ limits, services, handler }) => {
     const own = limits.derive(({ messageBytesMax }, requestTimeoutMs) => ({
       ...plainLimits(messageBytesMax, requestTimeoutMs),
       ...overrides,
     }));
-    const api = new PlainApi(own, { services, handler }, guard);
+    const api = new PlainApi(own, { services, handler });
     return {
       handle: (request, response, path) => api.handle(request, response, path),
       hint: 'The HTTP API is described at /api/openapi.json',
@@ -131,7 +131,6 @@ class PlainApi {
   readonly exchanges: OpenExchanges;
   readonly leases: KeyLeases;
   readonly #limits: PlainLimits;
-  readonly #guard: HttpGuard;
   readonly #callerPorts: CallerPorts;
   readonly #bodies: BodyReader;
   readonly #pages: PageReader;
@@ -144,10 +143,8 @@ class PlainApi {
   constructor(
     limits: PlainLimits,
     { services, handler }: Pick<CallerPorts, 'services' | 'handler'>,
-    guard: HttpGuard,
   ) {
     this.#limits = limits;
-    this.#guard = guard;
     this.exchanges = new OpenExchanges(limits);
     this.#bodies = new BodyReader(limits);
     this.#pages = new PageReader(limits);
@@ -183,7 +180,8 @@ class PlainApi {
     response: ServerResponse,
     exchange: Exchange,
   ): Promise<void> {
-    this.#checkOrigin(message, response);
+    if ('origin' in message.headers)
+      response.setHeader('Access-Control-Expose-Headers', EXPOSED_HEADERS);
     const target = new RequestTarget(message.url ?? '');
     const route = routeOf(target.path);
     const { serve, parameters } = operationOf(route, message.method ?? '', response);
@@ -230,14 +228,6 @@ class PlainApi {
         'the memory for subscribers is full; use another server, or raise its memory limit';
       throw new ApiError('too-many-requests', text);
     }
-  }
-
-  /** Unlike etcd's APIs, this one rejects other sites even if they have no credentials. */
-  #checkOrigin(message: IncomingMessage, response: ServerResponse): void {
-    const rejection = this.#guard.checkOrigin(message);
-    if (rejection !== null) throw new ApiError('origin-not-allowed', rejection);
-    if ('origin' in message.headers)
-      response.setHeader('Access-Control-Expose-Headers', EXPOSED_HEADERS);
   }
 }
 

@@ -40,14 +40,24 @@ export const ORIGIN_FLAGS = [
     'cors',
     'list',
     '*',
-    'Comma-separated origins allowed to make cross-origin (CORS) requests.',
+    'Comma-separated origins whose web pages may use the APIs. * admits other pages only to the ' +
+      'health checks and the version.',
+    NOT_PROTECTIVE,
+  ],
+  [
+    'host-aliases',
+    'list',
+    '',
+    'Comma-separated further host names of this server. While authentication is off, loopback ' +
+      'listeners reject plaintext HTTP requests for unknown names. If set, all listeners do.',
     NOT_PROTECTIVE,
   ],
   [
     'host-whitelist',
     'list',
-    '*',
-    'Comma-separated host names accepted in the Host header of plaintext HTTP requests.',
+    '',
+    'Comma-separated list of the only hosts accepted in the Host header of HTTP requests, even ' +
+      'with authentication. * accepts any host.',
     { security: (asked: string) => asked === '*' },
   ],
 ] as const;
@@ -85,6 +95,7 @@ export interface EndpointConfig {
   readonly maxRequestBytes: number;
   readonly limits: Partial<GrpcLimits> & Pick<GrpcLimits, 'messageBytesMax'>;
   readonly cors: readonly string[];
+  readonly hostAliases: readonly string[];
   readonly hostWhitelist: readonly string[];
   readonly extensiveMetrics: boolean;
   /** Serve the JSON API at `/v3/` and the plain HTTP API at `/api/`. */
@@ -112,6 +123,7 @@ export function readEndpointConfig(read: FlagSubset<EndpointFlag>): EndpointConf
       keepaliveTimeoutMs: read.durationMs('grpc-keepalive-timeout'),
     },
     cors: read.list('cors'),
+    hostAliases: read.list('host-aliases'),
     hostWhitelist: read.list('host-whitelist'),
     extensiveMetrics: read.text('metrics') === 'extensive',
     jsonGateway: read.bool('enable-grpc-gateway'),

@@ -1,9 +1,9 @@
 /**
- * Runs before every endpoint of a client port. It checks the Host header against DNS rebinding
- * (CVE-2018-5702), adds CORS headers, and decides what the page of another site may do.
+ * Runs before every endpoint of a client port, and keeps the pages of other sites out.
  *
- * A browser attaches client certificates and cookies to the requests of any page. They count only for
- * the same origin or one that `--cors` lists by name. Programs send no origin, and are not affected.
+ * A browser sends the requests of any page, to loopback addresses too, and attaches client certificates
+ * and cookies. A page is served only if it has the server's origin, or one that `--cors` lists by name.
+ * Programs send no origin, and are not affected.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
@@ -13,29 +13,17 @@ import {
   jsonText,
   rejectCall,
 } from '@conclave/base';
-import { type Http1Handler, identityOf } from '@conclave/sockets';
+import type { Http1Handler } from '@conclave/sockets';
 
+import type { HostCheck } from './host-check.js';
 import { PLAIN_TEXT, sendBody } from './http-response.js';
-
-export interface HttpGuardOptions {
-  /** `--cors`. `*` allows every origin. */
-  readonly cors: readonly string[];
-  /** `--host-whitelist`. `*` or an empty list allows every host. */
-  readonly hosts: readonly string[];
-  /** Calls `done` with true only if authentication is known to be enabled. */
-  readonly checkAuthEnabled: (done: (isEnabled: boolean) => void) => void;
-}
 
 const ANY = '*';
 const NAME_CHARS_MAX = 256;
 const ETCD_HEADERS = 'accept, content-type, authorization';
 const LISTED_HEADERS = `${ETCD_HEADERS}, cache-control, if-match, if-none-match, last-event-id, write-id`;
-const TOKEN_HEADERS = ['authorization', 'grpc-metadata-token'];
-/** On these routes, a token or a password replaces the user of the certificate. */
-const TOKEN_ROUTES = /^\/v(?:3|3beta|2)\//;
-const LOGIN_ROUTE = /^\/v3(?:beta)?\/auth\/authenticate$/;
-/** Other sites may link to the console, whose files are public. */
-const CONSOLE_ROUTE = /^\/(?:$|console(?:$|[/?]))/;
+/** The console's files, the health checks and the version reveal nothing about the store. */
+const PUBLIC_ROUTE = /^\/(?:$|(?:console|livez|readyz)(?:$|[/?])|(?:health|version)(?:$|\?))/;
 
 function originRejection(origin: string | undefined): string {
   if (origin === undefined) return 'Other websites may not link to or embed this path.';
@@ -43,47 +31,24 @@ function originRejection(origin: string | undefined): string {
   return `Origin ${quoted} is not allowed to connect; list it explicitly in --cors (* is not sufficient).`;
 }
 
-/** A preflight request and a login precede the requests with a token. */
-function usesToken({ method, url = '', headers }: IncomingMessage): boolean {
-  if (!TOKEN_ROUTES.test(url)) return false;
-  return (
-    method === 'OPTIONS' || LOGIN_ROUTE.test(url) || TOKEN_HEADERS.some((name) => headers[name])
-  );
-}
-
-function hostName(host: string): string {
-  if (host.startsWith('[')) return host.slice(1, Math.max(1, host.indexOf(']')));
-  const colon = host.lastIndexOf(':');
-  return colon < 0 ? host : host.slice(0, colon);
-}
-
-function misdirected(name: string): string {
-  return `
-The request was rejected because its Host header is not in the list of allowed hosts.
-
-To allow it, either
-- add the host name to the list,
-  e.g. --host-whitelist ${JSON.stringify(name)}
-- or use TLS, which allows any host name.
-
-The list protects against "DNS Rebinding" attacks (CVE-2018-5702).
-
-`;
+/** Prometheus links to its targets. A page that can read the response sends its origin. */
+function isPublic({ method, url = '', headers }: IncomingMessage): boolean {
+  if (method !== 'GET') return false;
+  return PUBLIC_ROUTE.test(url) || (url === '/metrics' && headers.origin === undefined);
 }
 
 export class HttpGuard {
   readonly #origins: ReadonlySet<string>;
-  readonly #hosts: ReadonlySet<string>;
-  readonly #checkAuthEnabled: HttpGuardOptions['checkAuthEnabled'];
+  readonly #hosts: HostCheck;
 
-  constructor(options: HttpGuardOptions) {
-    this.#origins = new Set(options.cors);
-    this.#hosts = new Set(options.hosts);
-    this.#checkAuthEnabled = options.checkAuthEnabled;
+  /** In `cors`, `*` lets every page read the public routes. */
+  constructor(cors: readonly string[], hosts: HostCheck) {
+    this.#origins = new Set(cors);
+    this.#hosts = hosts;
   }
 
   /** Returns the reason for rejecting a request from the page of another site, and otherwise null. */
-  checkOrigin({ headers }: IncomingMessage): string | null {
+  #checkOrigin({ headers }: IncomingMessage): string | null {
     return this.#checkPage(headers.origin, headers['sec-fetch-site'], headers.host);
   }
 
@@ -124,45 +89,27 @@ export class HttpGuard {
    * check `Origin`. etcd's default of `*` allows no other origin here: each must be listed.
    */
   checkUpgrade(request: IncomingMessage): readonly [status: string, text: string] | null {
-    const { host = '' } = request.headers;
-    if (!this.#isAllowedHost(hostName(host))) {
-      return [
-        '421 Misdirected Request',
-        misdirected(hostName(host).slice(0, NAME_CHARS_MAX)).trim(),
-      ];
-    }
-    const rejection = this.checkOrigin(request);
+    const misdirected = this.#hosts.check(request);
+    if (misdirected !== null) return ['421 Misdirected Request', misdirected.trim()];
+    const rejection = this.#checkOrigin(request);
     return rejection === null ? null : ['403 Forbidden', rejection];
-  }
-
-  #isAllowedHost(name: string): boolean {
-    return this.#hosts.size === 0 || this.#hosts.has(ANY) || this.#hosts.has(name);
   }
 
   /** Passes the request to `serve`, or else responds to it. */
   admit(request: IncomingMessage, response: ServerResponse, serve: Http1Handler): void {
-    const name = hostName(request.headers.host ?? '');
-    if (!this.#isAllowedHost(name)) {
+    const misdirected = this.#hosts.check(request);
+    if (misdirected !== null) {
       response.setHeader('X-Content-Type-Options', 'nosniff');
-      sendBody(response, 421, PLAIN_TEXT, misdirected(name.slice(0, NAME_CHARS_MAX)));
-      return;
+      return sendBody(response, 421, PLAIN_TEXT, misdirected);
     }
-    const hasCertificate = identityOf(request.socket).certificate !== null;
-    const message = hasCertificate ? this.checkOrigin(request) : null;
-    const proceed = (isAllowed: boolean): void => {
-      if (response.destroyed) return;
-      if (!isAllowed) {
-        const body = `${jsonText({ code: 'origin-not-allowed', message })}\n`;
-        return sendBody(response, 403, 'application/json', body);
-      }
-      this.#addCorsHeaders(request.headers.origin ?? '', response);
-      if (request.method === 'OPTIONS') response.setHeader('Content-Length', 0).end();
-      else serve(request, response);
-    };
-    if (message === null) proceed(true);
-    // Without authentication, any token is accepted, and only the certificate restricts access.
-    else if (usesToken(request)) this.#checkAuthEnabled(proceed);
-    else proceed(request.method === 'GET' && CONSOLE_ROUTE.test(request.url ?? ''));
+    const message = this.#checkOrigin(request);
+    if (message !== null && !isPublic(request)) {
+      const body = `${jsonText({ code: 'origin-not-allowed', message })}\n`;
+      return sendBody(response, 403, 'application/json', body);
+    }
+    this.#addCorsHeaders(request.headers.origin ?? '', response);
+    if (request.method === 'OPTIONS') response.setHeader('Content-Length', 0).end();
+    else serve(request, response);
   }
 
   #addCorsHeaders(origin: string, response: ServerResponse): void {
