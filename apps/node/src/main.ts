@@ -47,7 +47,7 @@ function removed(lifecycle: ProcessLifecycle, delayMs: number): void {
   );
 }
 
-/** Prints the plan. The exit code is 0 if the member would start, and 1 if it would wait or refuse. */
+/** Prints the plan. The exit code is 1 if the member would wait, refuse, or reject automatic joins. */
 async function dryRun(
   given: NodeConfig,
   lifecycle: ProcessLifecycle,
@@ -56,9 +56,12 @@ async function dryRun(
   // A self-signed certificate is created only by a real start.
   const hasFiles = given.selfSigned.every(({ certFile }) => existsSync(certFile));
   const config = hasFiles ? given : { ...given, clientTls: null, peerTls: null };
-  const plan = await planStart(startContext(config, lifecycle.telemetry, hooks), STARTUP_FEATURES);
+  const { plan, isUsable } = await planStart(
+    startContext(config, lifecycle.telemetry, hooks),
+    STARTUP_FEATURES,
+  );
   writeSync(1, `${describePlan(plan)}\n`);
-  lifecycle.scheduleExit(plan.type === 'wait' || plan.type === 'refuse' ? 1 : 0, 0);
+  lifecycle.scheduleExit(isUsable ? 0 : 1, 0);
   return new Promise(() => undefined);
 }
 

@@ -1,10 +1,19 @@
 /** Checks that gateways are connected and use the members, and that no TLS migration is unfinished. */
 import { restart } from './advice/actions.js';
-import { type ClusterFacts, type Finding, memberDisplayName, serversOf } from './facts.js';
+import {
+  type ClusterFacts,
+  type Finding,
+  type MemberFacts,
+  memberDisplayName,
+  serversOf,
+} from './facts.js';
+import { isPlaintext } from './url-schemes.js';
 import { listOf } from './wording.js';
 
 /** After this time, the gateways count as retired. */
 const RETIRED_MS = 24 * 3_600_000;
+/** A refused process tries again much sooner. */
+const REFUSED_MS = 60_000;
 
 export function checkEntryPoints(facts: ClusterFacts): readonly Finding[] {
   return [
@@ -12,6 +21,7 @@ export function checkEntryPoints(facts: ClusterFacts): readonly Finding[] {
     ...checkGatewayTimelines(facts),
     ...checkGatewayClusters(facts),
     ...checkGatewayCount(facts),
+    ...checkServerProof(facts),
     ...checkPlaintext(facts),
   ];
 }
@@ -40,6 +50,36 @@ function checkGateways({ members, expectsGateways, nowMs }: ClusterFacts): Findi
       cure: `start the gateways; if they are running, their logs show why they cannot connect${retired}`,
     },
   ];
+}
+
+/** A member without the metric runs the previous release, which requires no proof yet. */
+function checkServerProof({ members, authEnabled, nowMs }: ClusterFacts): Finding[] {
+  const refusedAt = ({ metrics }: MemberFacts): number | null =>
+    metrics?.value('conclave_server_unproven_peer_refused_timestamp_seconds') ?? null;
+  const refusing = members.filter((one) => nowMs - 1_000 * (refusedAt(one) ?? 0) < REFUSED_MS);
+  const older = members.filter(
+    (one) => refusedAt(one) === null && one.metrics?.value('conclave_server_gateways'),
+  );
+  const finding = {
+    code: 'gateway-unproven',
+    why: 'with authentication, gateways and members that join automatically must prove that they are servers',
+    cure: restart(
+      'use the certificates of `conclavectl certs init`, or set --peer-cert-allowed-cn on the members; if only servers can ' +
+        'reach the peer ports, set --peer-network-trusted instead (see docs/guides/operators/security.md#protect-the-peer-port)',
+    ),
+  } as const;
+  if (refusing.length > 0) {
+    const what = `a gateway or an automatic join is refused by ${listOf(refusing.map(memberDisplayName))}`;
+    return [{ ...finding, level: 'warning', what }];
+  }
+  if (authEnabled !== true || older.length === 0) return [];
+  const names = listOf(older.map(memberDisplayName));
+  if (older.some(({ member }) => member.peerURLs.some(isPlaintext))) {
+    const what = `after the upgrade, ${names} will refuse the gateways, which connect without TLS`;
+    return [{ ...finding, level: 'warning', what }];
+  }
+  const what = `after the upgrade, ${names} may refuse the gateways; \`conclave-node --dry-run\` of the new release checks that`;
+  return [{ ...finding, level: 'note', what }];
 }
 
 function checkGatewayTimelines({ members }: ClusterFacts): Finding[] {

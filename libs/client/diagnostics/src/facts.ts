@@ -197,6 +197,7 @@ export const CODES = [
   'gateway-forked',
   'gateway-tls',
   'gateway-unconfirmed',
+  'gateway-unproven',
   'gateways-gone',
   'gateways-missing',
 ] as const;

@@ -406,6 +406,28 @@ test.each([
   expect(codesOf(diagnose(three(), { gateways }))).toEqual(expected);
 });
 
+const REFUSED = 'conclave_server_unproven_peer_refused_timestamp_seconds';
+test.each([
+  ['one has just been refused', `${REFUSED} ${NOW_MS / 1e3 - 5}`, 'http', true, ['warning']],
+  ['the refusals have ended', `${REFUSED} ${NOW_MS / 1e3 - 65}`, 'http', true, []],
+  ['this release has admitted one', `${REFUSED} 0\nconclave_server_gateways 1`, 'http', true, []],
+  [
+    'the previous release has one without TLS',
+    'conclave_server_gateways 1',
+    'http',
+    true,
+    ['warning'],
+  ],
+  ['the previous release has one with TLS', 'conclave_server_gateways 1', 'https', true, ['note']],
+  ['the previous release has no authentication', 'conclave_server_gateways 1', 'http', false, []],
+  ['the previous release has none', 'conclave_server_gateways 0', 'http', true, []],
+])('gateways without proof: %s', (_name, text, scheme, authEnabled, expected) => {
+  const one = memberOf(1, { member: { peerURLs: [`${scheme}://10.0.0.1:2380`] } });
+  const findings = diagnose([{ ...one, metrics: new MetricsText(text) }], { authEnabled });
+  const found = findings.filter(({ code }) => code === 'gateway-unproven');
+  expect(found.map(({ level }) => level)).toEqual(expected);
+});
+
 test("reports a gateway's certificates once, although every member does", () => {
   const metrics = [
     `conclave_server_gateway_certificate_expiry_seconds{gateway="a"} ${NOW_MS / 1e3 - 1}`,

@@ -17,6 +17,7 @@ import { memberId } from '@conclave/storage';
 import { PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES } from '@conclave/telemetry';
 import { runsUnsupportedRelease, surveyMembers, withSurveyRoute } from './auth/member-survey.js';
+import { ServerProof, enablesAuth } from './auth/server-proof.js';
 import { CertificateGauges } from './monitoring/certificate-gauges.js';
 import { Gauges } from './monitoring/gauges.js';
 import { LostAddressCheck } from './monitoring/lost-address-check.js';
@@ -48,11 +49,16 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
   const { observeCalls, needsClientAddresses = false } = features;
   const version = config.versionOverride || ETCD_VERSION;
   const beats = new SharedBeats();
-  const host = hostPorts(context);
+  const host = hostPorts(context, () => network);
+  const proof = new ServerProof(
+    config,
+    probe,
+    () => opened.machine.auth.isEnforced || (enablesAuth(config) && !member.readiness.isReady),
+  );
   persistAddresses(addresses, host.peerFiles, probe);
   // `Member` creates the network in its constructor.
   let network!: LinkNetwork;
-  const member = new Member(
+  const member: Member = new Member(
     opened,
     memberOptions(config, version),
     {
@@ -64,6 +70,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
           isIdle: (): boolean => member.replica.isIdle(),
           fallbackHost: config.peerFallbackHost,
           settings: config,
+          proof,
           runsUnsupportedRelease: (id: bigint) => runsUnsupportedRelease(context, id),
           revocations: () => context.revocations.update(opened.machine.revocations),
         };
@@ -85,7 +92,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
     certificates.collect();
     return probe.exposition(prefixes);
   };
-  const node = { ...context, member, network, view, exposition };
+  const node = { ...context, member, network, proof, view, exposition };
   const attachments = features.attach(node);
   const upkeep = new DirectoryUpkeep(context, () => member.replica.engine);
   const periodic = {
@@ -93,6 +100,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
     poll: () => {
       const nowMs = clock.monotonicMs();
       member.poll();
+      network.enforceProof();
       upkeep.poll(nowMs);
       context.revocations.poll(member.replica, nowMs, opened.home.locked.data);
       void peerUrlCheck.poll(nowMs);
@@ -107,7 +115,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
 }
 
 /** The ports that do not refer back to the member. */
-function hostPorts(context: NodeContext): Omit<MemberPorts, 'network'> {
+function hostPorts(context: NodeContext, network: () => LinkNetwork): Omit<MemberPorts, 'network'> {
   const { telemetry: probe, opened, hooks, addresses, peerTls: tls } = context;
   return {
     clock,
@@ -134,7 +142,8 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network'> {
       const timeline = timelineSummaryOf(opened.machine);
       void fetchHashes(others, { ...request, timeline, addresses }, probe).then(done);
     },
-    surveyMembers: (ids, done) => void surveyMembers(context, ids).then(done),
+    surveyMembers: (ids, done) =>
+      void surveyMembers({ ...context, network: network() }, ids).then(done),
     verifyData: ownDataVerifier(opened.home),
     sha256,
     newBackupId: () => randomBytes(8).toString('hex'),

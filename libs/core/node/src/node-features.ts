@@ -21,6 +21,7 @@ import type { CopyDetector, MemberDirectory } from '@conclave/storage';
 import type { Bootstrap } from './config/bootstrap-config.js';
 import type { NodeConfig } from './config/node-config.js';
 import type { NodeContext } from './node-context.js';
+import type { ServerProof } from './auth/server-proof.js';
 import type { LinkNetwork } from './peers/peer-network.js';
 import type { StartContext } from './start-context.js';
 
@@ -88,6 +89,7 @@ export interface PreparedFeatures {
 export interface AssembledNode extends NodeContext {
   readonly member: Member;
   readonly network: LinkNetwork;
+  readonly proof: ServerProof;
   readonly view: NodeView;
   /** Returns the current metrics, optionally only those whose names have one of the prefixes. */
   readonly exposition: (prefixes?: readonly string[]) => string;

@@ -64,6 +64,8 @@ export interface ClusterOptions {
   readonly tls?: boolean | 'per-process';
   /** Where the cluster's directory is created. Defaults to the temporary directory. */
   readonly parentDirectory?: string;
+  /** Keeps the default of `--peer-network-trusted`. Otherwise, the tests trust their loopback network. */
+  readonly untrustedPeers?: boolean;
   /** Extra flags for every member. */
   readonly flags?: readonly string[];
   /** Returns extra flags for a gateway. */
@@ -223,7 +225,8 @@ export class TestCluster {
     const served = member.build === 'node-failpoints' ? { GOFAIL_HTTP: member.failpoints } : {};
     const command = this.#options.command ?? [process.execPath, bundle(member.build)];
     const line = [...(member.launcher ?? []), ...command, ...args];
-    member.process = this.#spawn(line, { ...served, ...member.env, ...env });
+    const trust = this.#options.untrustedPeers ? {} : { CONCLAVE_PEER_NETWORK_TRUSTED: 'true' };
+    member.process = this.#spawn(line, { ...served, ...trust, ...member.env, ...env });
   }
 
   /** The flags with which `startMember` starts a member. */

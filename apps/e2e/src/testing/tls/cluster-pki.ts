@@ -23,9 +23,9 @@ export class ClusterPki {
   }
 
   /** Issues or replaces the client and server certificate of `name`. */
-  async certify(name: string, ca = this.#ca): Promise<void> {
+  async certify(name: string, ca = this.#ca, hosts = ['127.0.0.1']): Promise<void> {
     if (ca === undefined) throw new Error(`cannot certify ${name} without tls: 'per-process'`);
-    const usage = { hosts: ['127.0.0.1'], isServer: true, isClient: true, days: DAYS };
+    const usage = { hosts, isServer: true, isClient: true, days: DAYS };
     writePair(this.files(name), await createCertificate({ subject: subject(name), ...usage }, ca));
   }
 

@@ -30,7 +30,8 @@ export function memberOf(n: number, overrides: MemberOverrides = {}): MemberFact
     ...overrides,
     member: Member.create({ ID, name: `n${n}`, clientURLs, peerURLs, ...overrides.member }),
     metrics: new MetricsText(
-      `etcd_disk_backend_snapshot_duration_seconds_count 1\n${overrides.metrics ?? ''}`,
+      `etcd_disk_backend_snapshot_duration_seconds_count 1\n${overrides.metrics ?? ''}\n` +
+        'conclave_server_unproven_peer_refused_timestamp_seconds 0',
     ),
   };
 }

@@ -23,6 +23,10 @@ export const SERVER_METRICS = [
     'Unix time at which a gateway was last connected to this process, or 0 if none has been.',
   ),
   gauge(
+    'conclave_server_unproven_peer_refused_timestamp_seconds',
+    'Unix time at which a gateway or an automatic join was last refused for lack of a server certificate, or 0.',
+  ),
+  gauge(
     'conclave_server_gateway_certificate_expiry_seconds',
     'Unix time at which a TLS certificate of a connected gateway, or its CA, expires.',
     { gateway: null },

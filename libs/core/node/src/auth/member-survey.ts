@@ -1,11 +1,16 @@
-/** Collects the members' clocks and the certificates that they depend on, before a revocation (ADR 44). */
-import { hexId } from '@conclave/base';
+/**
+ * Collects what the members depend on, before a change could cut it off: their clocks and certificates
+ * before a revocation (ADR 44), and their gateways before authentication is enabled.
+ */
+import { escapeText, hexId } from '@conclave/base';
 import { sendBody } from '@conclave/client-endpoints';
 import type { KnownPeer } from '@conclave/recovery';
 import type { Http1Handler } from '@conclave/sockets';
 import type { MemberSurvey } from '@conclave/wire';
 import type { NodeContext } from '../node-context.js';
+import type { LinkNetwork } from '../peers/peer-network.js';
 import { requestPeer } from '../peers/peer-request.js';
+import { SERVER_PROOF_REMEDY } from './server-proof.js';
 
 const PATH = '/members/survey';
 /** Shorter than the default timeout of `conclavectl`. */
@@ -15,16 +20,23 @@ const RELEASE_TIMEOUT_MS = 1_000;
 
 type Report = ReturnType<typeof localReport>;
 
-function localReport({ opened, revocations }: NodeContext) {
+type Context = NodeContext & { readonly network: LinkNetwork };
+
+function localReport({ opened, revocations, network }: Context) {
+  const gateways = network.unprovenGateways().map(escapeText);
   return {
     id: hexId(opened.memberId),
     nowMs: Date.now(),
     serials: revocations.serialsInUse(),
     ownSerials: revocations.ownSerials(),
+    authObstacle:
+      gateways.length === 0
+        ? undefined
+        : `authentication would cut off the gateway ${gateways.join(', ')}, which has not proved that it is a server: ${SERVER_PROOF_REMEDY}`,
   };
 }
 
-export function withSurveyRoute(context: NodeContext, next: Http1Handler): Http1Handler {
+export function withSurveyRoute(context: Context, next: Http1Handler): Http1Handler {
   return (request, response) => {
     if (request.method !== 'GET' || request.url !== PATH) return next(request, response);
     request.resume();
@@ -57,7 +69,7 @@ export async function runsUnsupportedRelease(context: NodeContext, id: bigint): 
 
 /** Never rejects. A member that does not respond is omitted. */
 export async function surveyMembers(
-  context: NodeContext,
+  context: Context,
   ids: readonly bigint[],
 ): Promise<MemberSurvey[]> {
   const { opened } = context;

@@ -17,6 +17,8 @@ export interface TlsConfig {
   readonly peerTlsAnyServer: boolean;
   /** Do not check that a peer certificate matches the address that the peer connects from. */
   readonly peerSkipClientSan: boolean;
+  /** Gateways and automatic joins need not prove that they are servers. */
+  readonly isPeerNetworkTrusted: boolean;
   /** The certificates to generate before listening. */
   readonly selfSigned: readonly SelfSignedSpec[];
 }
@@ -55,6 +57,7 @@ export function readTlsConfig(
     peerTls,
     peerTlsAnyServer: selfSigned.some(({ certFile }) => certFile === peerTls?.certFile),
     peerSkipClientSan: read.bool('peer-skip-client-san-verification'),
+    isPeerNetworkTrusted: read.bool('peer-network-trusted'),
     selfSigned,
   };
 }

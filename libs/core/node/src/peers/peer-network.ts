@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import type { CallHandler, Channel, Clock, Probe, Random, Tracer } from '@conclave/base';
 import {
   DEFAULT_LINK_OPTIONS,
+  type GatewayProof,
   LinkHost,
   LinkServer,
   MemberLinks,
@@ -35,6 +36,7 @@ export interface PeerNetworkPorts {
   readonly observeCalls: (handler: CallHandler) => CallHandler;
   readonly needsClientAddresses: boolean;
   readonly settings: MemberSettings;
+  readonly proof: GatewayProof;
   readonly runsUnsupportedRelease: (memberId: bigint) => Promise<boolean>;
 }
 
@@ -68,7 +70,7 @@ export class LinkNetwork implements PeerNetwork {
     this.#server = new LinkServer(options, {
       ...ports,
       identity: () => side.identity(),
-      admit: (hello, path, done) => side.admit(hello, path, done),
+      admit: (...request) => side.admit(...request),
       releaseSeen: (id, isOlder) => side.releaseSeen(id, isOlder),
       accepted: (socket, hello, path, peer) => {
         if (path === '/raft') return this.#links.accepted(socket, hello);
@@ -125,6 +127,14 @@ export class LinkNetwork implements PeerNetwork {
 
   gatewayCertificates(): ReturnType<LinkHost['gatewayCertificates']> {
     return this.#host.gatewayCertificates();
+  }
+
+  unprovenGateways(): string[] {
+    return this.#server.unprovenGateways;
+  }
+
+  enforceProof(): void {
+    this.#server.enforceProof();
   }
 
   changed(): void {

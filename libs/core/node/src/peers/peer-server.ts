@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Probe } from '@conclave/base';
+import { PLAIN_TEXT, sendBody } from '@conclave/client-endpoints';
 import { LINK_VERSION_HEADER, LINK_VERSION_MAX } from '@conclave/peer-links';
 import {
   AddressRule,
@@ -30,7 +31,9 @@ export class PeerServer {
       ...http,
       handler: (request, response) => {
         response.setHeader(LINK_VERSION_HEADER, LINK_VERSION_MAX);
-        http.handler(request, response);
+        // Only browsers send Origin. A page whose name resolves to this address could otherwise join.
+        if (request.headers.origin === undefined) http.handler(request, response);
+        else sendBody(response, 403, PLAIN_TEXT, 'web pages may not use the peer port\n');
       },
     });
     this.#listener = new PortListener({

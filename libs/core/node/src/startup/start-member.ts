@@ -8,6 +8,7 @@ import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { clusterId, holdsMember, memberId } from '@conclave/storage';
 import { rootPasswordWarnings } from '../auth/root-password-record.js';
 import { readRootPassword } from '../auth/root-user.js';
+import { SERVER_PROOF_REMEDY, acceptsOwnProof, enablesAuth } from '../auth/server-proof.js';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
 import type { NodeConfig } from '../config/node-config.js';
 import type { StartContext } from '../start-context.js';
@@ -37,16 +38,27 @@ export function startMember(
 }
 
 /** Returns what `startMember` would do now. It changes nothing, and listens on no port. */
-export async function planStart(context: StartContext, features: StartupFeatures): Promise<Plan> {
-  const { config, telemetry } = context;
+export function planStart(
+  context: StartContext,
+  features: StartupFeatures,
+): Promise<{ plan: Plan; isUsable: boolean }> {
+  const { config, telemetry, peerTls } = context;
   const password = config.rootPassword ?? readRootPassword(config.rootPasswordFile, telemetry);
-  const plan = await withStartup(context, features, true, (startup) =>
-    asPromise<Plan>((done) => startup.plan(done)),
-  );
-  const warnings = plan.type === 'continue' ? rootPasswordWarnings(password, config) : [];
-  return warnings.length === 0
-    ? plan
-    : { ...plan, warnings: [...warnings, ...(plan.warnings ?? [])] };
+  return withStartup(context, features, true, async (startup) => {
+    const plan = await asPromise<Plan>((done) => startup.plan(done));
+    const hasAuth = startup.isAuthEnabled || enablesAuth(config);
+    const refusesServers = hasAuth && !acceptsOwnProof(config, peerTls);
+    const message = 'with authentication, this member will refuse gateways and automatic joins';
+    const warnings = [
+      ...(plan.type === 'continue' ? rootPasswordWarnings(password, config) : []),
+      ...(plan.warnings ?? []),
+      ...(refusesServers ? [{ message, advice: SERVER_PROOF_REMEDY }] : []),
+    ];
+    // Without `--auto-join`, this may be one of etcd's setups, which use neither.
+    const refusesJoins = refusesServers && config.autoJoin !== null;
+    const starts = plan.type !== 'wait' && plan.type !== 'refuse';
+    return { plan: { ...plan, warnings }, isUsable: starts && !refusesJoins };
+  });
 }
 
 async function withStartup<T>(

@@ -19,6 +19,8 @@ export interface MemberSurvey {
   readonly serials: readonly string[];
   /** Of its own certificates. */
   readonly ownSerials: readonly string[];
+  /** Why authentication must not be enabled now. */
+  readonly authObstacle?: string | undefined;
 }
 
 export const NO_REVOCATIONS: Revocations = { serials: [], users: [] };

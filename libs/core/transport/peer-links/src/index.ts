@@ -6,7 +6,7 @@ export { Dialer, type LinkPorts, dialTarget } from './dialer.js';
 export { certificatesNotice, gatewayTlsError } from './certificates-notice.js';
 export { Notice, type NoticeFields, notifier } from './gateway-notices.js';
 export { LinkHost } from './link-host.js';
-export { LinkServer } from './link-server.js';
+export { type GatewayProof, LinkServer } from './link-server.js';
 export { MemberLinks } from './member-links.js';
 export type { MemberSettings } from './member-settings.js';
 export { DEFAULT_LINK_OPTIONS, LINK_CALLS_PORTS, type LinkOptions } from './options.js';

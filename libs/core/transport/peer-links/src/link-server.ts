@@ -8,6 +8,7 @@
  * Unauthenticated peers can hold at most `connectionsMax` sockets, for `handshakeMs` each.
  */
 import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { remoteIp } from '@conclave/sockets';
 import {
@@ -45,6 +46,14 @@ import type { LinkOptions } from './options.js';
 
 export type LinkPath = '/raft' | '/raft/snapshot' | '/link';
 
+/** Decides whether a gateway is a server, which it must be while authentication is on. */
+export interface GatewayProof {
+  isGivenBy(socket: Socket): boolean;
+  isRequired(): boolean;
+  /** Returns the text of the refusal. */
+  refuse(what: 'a gateway'): string;
+}
+
 export interface LinkServerPorts extends Pick<
   LinkPorts,
   'clock' | 'probe' | 'startBeat' | 'addresses'
@@ -52,12 +61,19 @@ export interface LinkServerPorts extends Pick<
   readonly needsClientAddresses?: boolean;
   /** Reported to gateways. */
   readonly settings?: MemberSettings;
+  /** If absent, every gateway is admitted. */
+  readonly proof?: GatewayProof;
   identity(): LinkIdentity;
   /**
    * Validates a `hello`, and calls `done` with null to accept it. May be asynchronous, because a
-   * new incarnation is persisted first.
+   * new incarnation is persisted first. `lacksProof` is true if a gateway would be refused.
    */
-  admit(hello: Hello, path: LinkPath, done: (reason: RefusalReason | null) => void): void;
+  admit(
+    hello: Hello,
+    path: LinkPath,
+    done: (reason: RefusalReason | null) => void,
+    lacksProof: boolean,
+  ): void;
   /** Called for each `hello` of a member of this cluster, even if it is refused. */
   releaseSeen?(memberId: bigint, isOlder: boolean): void;
   /** Resolves to true if this admitted member is found to run `UNSUPPORTED_RELEASE`. Never rejects. */
@@ -81,6 +97,10 @@ export class LinkServer {
   readonly #sockets = new Set<FrameSocket>();
   /** The admitted connections that receive the members' addresses. */
   readonly #subscribers = new Set<FrameSocket>();
+  /** The connections that have not proved to be a server's. */
+  readonly #unproven = new WeakSet<FrameSocket>();
+  /** The admitted gateways among them, by name and address. */
+  readonly #unprovenGateways = new Map<FrameSocket, string>();
   /** Includes connections whose upgrade is in progress. */
   #connections = 0;
   #closed = false;
@@ -109,6 +129,26 @@ export class LinkServer {
     return this.#connections;
   }
 
+  /** The connected gateways that authentication would cut off. */
+  get unprovenGateways(): string[] {
+    return [...new Set(this.#unprovenGateways.values())];
+  }
+
+  /** Call this periodically. It ends the open calls of those gateways once authentication is on. */
+  enforceProof(): void {
+    for (const socket of [...this.#unprovenGateways.keys()]) this.#closeIfUnproven(socket);
+  }
+
+  #lacksProof(socket: FrameSocket): boolean {
+    return this.#unproven.has(socket) && this.#ports.proof?.isRequired() === true;
+  }
+
+  #closeIfUnproven(socket: FrameSocket): boolean {
+    if (!this.#lacksProof(socket)) return false;
+    socket.close('authentication was enabled');
+    return true;
+  }
+
   /** Returns true if the request was for a link path and has been handled. */
   handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
     const path = (request.url ?? '').split('?', 1)[0] as string;
@@ -129,6 +169,7 @@ export class LinkServer {
     const version = negotiatedVersion(request.headers);
     server.handleUpgrade(request, socket, head, (ws) => {
       const link = this.#handshake(ws, socket, path as LinkPath, peer, version);
+      if (this.#ports.proof?.isGivenBy(request.socket) === false) this.#unproven.add(link);
       const read = (name: string): string =>
         String(request.headers[name] ?? '').slice(0, RELEASE_CHARS_MAX);
       link.release = { version: read(RELEASE_HEADER), commit: read(COMMIT_HEADER) };
@@ -167,15 +208,23 @@ export class LinkServer {
       if (this.#closed) {
         reason = { code: 'stopping', text: 'the member is stopping' };
       }
+      const isUnproven = hello.role === 'gateway' && this.#unproven.has(socket);
+      const { proof } = this.#ports;
+      if (isUnproven && proof?.isRequired())
+        reason ??= { code: 'bad-hello', text: proof.refuse('a gateway') };
       if (reason !== null) return this.#refuse(socket, reason, path, peer);
+      if (isUnproven) this.#unprovenGateways.set(socket, `${hello.name} at ${hostOf(peer)}`);
       socket.send(encodeLinkFrames([this.#helloResponse()]));
       const release = this.#shareAddresses(socket, hello, path, peer);
       const owner = this.#ports.accepted(socket, hello, path, peer);
       socket.setEvents({
-        message: (frame) => owner.message(frame),
+        message: (frame) => {
+          if (!isUnproven || !this.#closeIfUnproven(socket)) owner.message(frame);
+        },
         drained: () => owner.drained(),
         closed: (reason, end) => {
           release();
+          this.#unprovenGateways.delete(socket);
           this.#closedBy(socket, reason, end, path, peer);
           owner.closed(reason, end);
         },
@@ -185,11 +234,12 @@ export class LinkServer {
 
   /** An unsupported release may still serve the cluster, so its refusal must not make it exit. */
   #admit(
-    { linkVersion, release }: FrameSocket,
+    socket: FrameSocket,
     hello: Hello,
     path: LinkPath,
     done: (reason: RefusalReason | null) => void,
   ): void {
+    const { linkVersion, release } = socket;
     const ports = this.#ports;
     const isMember = hello.role === 'member';
     const isOlder = isOlderVersion(linkVersion);
@@ -199,11 +249,12 @@ export class LinkServer {
     const text = isMember ? UNSUPPORTED_MEMBER : UNSUPPORTED_GATEWAY;
     if (linkVersion === null) return done({ code, text: `${text}. ${MISSING_HEADER_ADVICE}` });
     if (release.version === UNSUPPORTED_RELEASE) return done({ code, text });
-    ports.admit(hello, path, (reason) => {
+    const admitted = (reason: RefusalReason | null): void => {
       if (reason !== null || !isOlder || path !== '/raft' || !ports.runsUnsupportedRelease)
         return done(reason);
       void ports.runsUnsupportedRelease(hello.from).then((is) => done(is ? { code, text } : null));
-    });
+    };
+    ports.admit(hello, path, admitted, this.#lacksProof(socket));
   }
 
   /** Records and reports addresses for an admitted connection. Returns its cleanup function. */

@@ -1,5 +1,7 @@
+import type { Socket } from 'node:net';
 import { attachAutoJoin } from '@conclave/admission';
 import type { AssembledNode, NodeAttachment, StartupFeatures } from '@conclave/node';
+import type { JoinRequest } from '@conclave/recovery';
 import { joinHttp, joinTransport } from './join-http.js';
 
 export const JOIN_AT_STARTUP: StartupFeatures['autoJoin'] = {
@@ -16,7 +18,24 @@ export function attachJoining(node: AssembledNode): NodeAttachment {
     transport,
     store: opened.home.joinFile,
   });
+  const handle = autoJoin.handle.bind(autoJoin);
   return {
-    peerRoutes: (next) => JOIN_AT_STARTUP.routes(node, autoJoin.handle.bind(autoJoin), next),
+    peerRoutes: (next) =>
+      joinHttp(config, node.addresses, handle, next, (...request) => checkProof(node, ...request)),
   };
+}
+
+/** An initial member that starts late needs the status, which has the decision to bootstrap. */
+function checkProof(
+  { proof, opened }: AssembledNode,
+  socket: Socket,
+  { type }: JoinRequest,
+): string | null {
+  if (!proof.isRequired() || proof.isGivenBy(socket)) return null;
+  // Running members send this, so it is no sign of a refused join.
+  if (type === 'announce') return 'it requires a server certificate';
+  const { members } = opened.machine;
+  const isForming =
+    members.length === 0 || members.some((one) => one.incarnation === 0n && !one.isLearner);
+  return type === 'status' && isForming ? null : proof.refuse('a member that joins automatically');
 }

@@ -1,5 +1,6 @@
 /** Carries the messages of automatic joining as JSON in `POST /join` on the peer port. */
 import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { type PeerAddresses, isOlderVersion, negotiatedVersion } from '@conclave/peer-links';
 import {
@@ -37,12 +38,13 @@ const REQUEST_BYTES_MAX = 64 * 1024;
 
 type JoinPolicy = Pick<NodeConfig, 'listenPeerURLs' | 'peerSkipClientSan'>;
 
-/** Serves `/join` with `handle`, and passes all other requests to `next`. */
+/** Serves `/join` with `handle` unless `checkProof` denies it, and passes other requests to `next`. */
 export function joinHttp(
   policy: JoinPolicy,
   addresses: PeerAddresses,
   handle: JoinHandler,
   next: Http1Handler,
+  checkProof: (socket: Socket, message: JoinRequest) => string | null = () => null,
 ): Http1Handler {
   return (request, response) => {
     if (request.url !== PATH) return next(request, response);
@@ -53,7 +55,7 @@ export function joinHttp(
       const isJson = request.method === 'POST' && request.headers['content-type'] === JSON_TYPE;
       const message = isJson && body.length <= REQUEST_BYTES_MAX ? decodeJoinRequest(body) : null;
       if (message === null) return send(400, { type: 'wait', reason: 'the request is invalid' });
-      const denial = authorize(policy, request, message);
+      const denial = authorize(policy, request, message) ?? checkProof(request.socket, message);
       if (denial !== null) return send(403, { type: 'wait', reason: denial });
       addresses.requestedFrom(message.peerURLs, request.socket.remoteAddress ?? '');
       response.setHeader(

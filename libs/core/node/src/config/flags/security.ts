@@ -41,6 +41,15 @@ export const SECURITY = defineSecurityFlags([
     NOT_PROTECTIVE,
   ],
   [
+    'peer-network-trusted',
+    'bool',
+    false,
+    'Admit gateways and automatic joins without a server certificate, although authentication ' +
+      'is on. Every process that reaches the peer port then has full access, so set this only ' +
+      'on an isolated network.',
+    NOT_PROTECTIVE,
+  ],
+  [
     'auto-tls',
     'bool',
     false,

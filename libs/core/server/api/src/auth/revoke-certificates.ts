@@ -11,6 +11,7 @@ import {
 } from '@conclave/wire';
 import type { UnaryCall } from '../call/unary-call.js';
 import type { ApiContext } from '../context.js';
+import { survey } from './survey.js';
 
 /** A time in the past would miss certificates, and one in the future would revoke their replacements. */
 const SKEW_MS_MAX = 60_000;
@@ -37,16 +38,6 @@ export function revokeCertificates(api: ApiContext, call: UnaryCall, body: Uint8
 }
 
 type Reports = readonly MemberSurvey[];
-
-function survey({ replica, ports }: ApiContext, done: (reports: Reports) => void): void {
-  const ids = replica.machine.members.map(({ id }) => id);
-  if (ports.surveyMembers === undefined)
-    return done(ids.map((id) => ({ id, aheadMs: 0, serials: [], ownSerials: [] })));
-  ports.surveyMembers(
-    ids.filter((id) => id === replica.memberId || replica.isConnected(id)),
-    done,
-  );
-}
 
 function isQuorum({ replica }: ApiContext, reports: Reports): boolean {
   const voters = replica.machine.members.filter(({ isLearner }) => !isLearner);

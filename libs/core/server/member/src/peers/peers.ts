@@ -72,7 +72,12 @@ export interface PeerNetworkEvents {
   slotOf(id: bigint): number;
   validateHelloResponse(response: HelloResponse, id: bigint): string | null;
   /** Validates a handshake. Passes null to accept it, once the peer's incarnation is durable. */
-  admit(hello: Hello, path: string, done: (reason: RefusalReason | null) => void): void;
+  admit(
+    hello: Hello,
+    path: string,
+    done: (reason: RefusalReason | null) => void,
+    lacksProof?: boolean,
+  ): void;
   /** The leader and the member list, for gateways. */
   members(): MembersFrame;
   /** A message from this peer is arriving slowly. */
@@ -225,11 +230,17 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     this.#closed = true;
   }
 
-  admit(hello: Hello, path: string, done: (reason: RefusalReason | null) => void): void {
+  admit(
+    hello: Hello,
+    path: string,
+    done: (reason: RefusalReason | null) => void,
+    lacksProof = false,
+  ): void {
     const { identity, incarnations } = this.#ports;
     const feature = this.#ports.replica()?.machine.feature ?? 0;
     const reason = validateHello(hello, identity, path, (id) => this.#lookup(id), feature);
-    if (reason?.code === 'unknown-member') this.#fetchMembers(hello.peerURLs);
+    // A stranger would otherwise list itself as a member.
+    if (reason?.code === 'unknown-member') this.#fetchMembers(lacksProof ? [] : hello.peerURLs);
     if (hello.role === 'member') this.rejected.record(hello, reason?.code ?? null);
     if (reason !== null) return done(this.#withTimeline(reason, hello));
     if (hello.role !== 'member') return done(null);

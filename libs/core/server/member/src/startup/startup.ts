@@ -90,6 +90,11 @@ export class Startup {
     return configured && !isUnknown(configured) ? configured.members : this.#flags.initialCluster;
   }
 
+  /** According to the data that the last plan has read. */
+  get isAuthEnabled(): boolean {
+    return this.#observer.contents?.isAuthEnabled === true;
+  }
+
   /** What this process reports to its peers and to `conclavectl doctor` while it waits. */
   get status(): RecoveryStatus {
     const { facts } = this.#observer;
@@ -109,6 +114,7 @@ export class Startup {
       damage: _damage,
       salvage: _salvage,
       upgrade: _upgrade,
+      isAuthEnabled: _isAuthEnabled,
       ...summary
     } = contents;
     const { clusterId, memberId } = data.identity;

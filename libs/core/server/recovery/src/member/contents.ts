@@ -14,6 +14,7 @@ export interface Contents extends Pick<
   readonly committed: TimelinePosition;
   /** Absent if the state cannot be read. */
   readonly upgrade?: StateSummary['upgrade'] | undefined;
+  readonly isAuthEnabled?: boolean | undefined;
   /** Why the member cannot run on this data, or null. */
   readonly damage: string | null;
   /** Set if the data is damaged, but `conclavectl recover continue` can use its state. */
@@ -68,6 +69,7 @@ export function readContents(state: StateSummary | string, scan: LogScan): Conte
     clusterFeature: known?.feature,
     archiveId: known?.archiveId,
     upgrade: known?.upgrade,
+    isAuthEnabled: known?.isAuthEnabled,
     members,
     committed,
     damage,

@@ -18,7 +18,14 @@ import { ArchiveTimeline } from '../archive-timeline.js';
 import { type Epoch, AppliedTimeline, epochOf } from '../timeline.js';
 import { Membership } from '../membership.js';
 import type { MemberRecord } from '../types.js';
-import { MetaKey, RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
+import {
+  MetaKey,
+  RowKind,
+  type StateMeta,
+  decodeNumbers,
+  readStateMeta,
+  scanRows,
+} from './rows.js';
 
 /** Includes entries that may not be committed. */
 export interface UpgradeSummary {
@@ -33,12 +40,14 @@ export interface StateSummary extends StateMeta {
   readonly epochs: readonly Epoch[];
   readonly archiveId: bigint;
   readonly upgrade: UpgradeSummary;
+  /** A request in the log is assumed to succeed. */
+  readonly isAuthEnabled: boolean;
   isRemoved(id: bigint): boolean;
-  /** Updates `members` and `upgrade` with the next log entry. */
+  /** Updates `members`, `upgrade` and `isAuthEnabled` with the next log entry. */
   follow(entry: Entry): void;
 }
 
-/** Reports whether the entry can change the members or the upgrade, or start an epoch. */
+/** Reports whether the entry can change the members, the upgrade or authentication, or start an epoch. */
 export function changesSummary(entry: Entry): boolean {
   return (
     entry.type === EntryType.CONF_CHANGE || epochOf(entry) !== null || updateOf(entry) !== null
@@ -46,9 +55,18 @@ export function changesSummary(entry: Entry): boolean {
 }
 
 /** An entry that cannot be decoded must not prevent the start that skips it. */
-function updateOf({ data }: Entry): MemberUpdate | ClusterMemberAttrSetRequest | FeatureSet | null {
+function updateOf({
+  data,
+}: Entry):
+  | MemberUpdate
+  | ClusterMemberAttrSetRequest
+  | FeatureSet
+  | { enablesAuth: boolean }
+  | null {
   try {
     const field = requestFieldOf(data);
+    if (field === RequestField.AUTH_ENABLE || field === RequestField.AUTH_DISABLE)
+      return { enablesAuth: field === RequestField.AUTH_ENABLE };
     if (field === RequestField.MEMBER_UPDATE)
       return MemberUpdate.decode(decodeInternalRaftRequest(data).body);
     if (field === RequestField.FEATURE_SET)
@@ -66,6 +84,18 @@ function followUpgrade(upgrade: UpgradeSummary, { feature, report }: FeatureSet)
   if (report?.held) upgrade.heldFeature = Math.max(upgrade.heldFeature, report.feature);
 }
 
+function followMembers(
+  membership: Membership,
+  update: MemberUpdate | ClusterMemberAttrSetRequest,
+): void {
+  if ('peerUrls' in update) membership.updatePeerUrls(update.memberID, update.peerUrls);
+  else if (update.memberAttributes !== null) {
+    const { memberID, memberAttributes, incarnation, feature, standby } = update;
+    const { name, clientUrls } = memberAttributes;
+    membership.publish(memberID, name, clientUrls, incarnation, feature, standby);
+  }
+}
+
 export function readStateSummary(
   reader: EngineReader,
   done: (failure: string | null, summary: StateSummary | null) => void,
@@ -74,11 +104,16 @@ export function readStateSummary(
   const timeline = new AppliedTimeline();
   const archive = new ArchiveTimeline();
   const upgrade = { feature: 0, heldFeature: 0 };
+  let isAuthEnabled = false;
   const visit = (kind: number, row: EngineRow): string | null => {
     try {
       if (kind === RowKind.META) {
         if (equalBytes(row.key, MetaKey.UPGRADE))
           upgrade.heldFeature = UpgradeRow.decode(row.value).heldFeature;
+        return null;
+      }
+      if (kind === RowKind.AUTH) {
+        isAuthEnabled = decodeNumbers(row.value, 2)?.[0] === 1;
         return null;
       }
       if (kind === RowKind.REMOVED) return membership.restoreRemoved(row);
@@ -96,19 +131,22 @@ export function readStateSummary(
     } else {
       const update = updateOf(entry);
       if (update === null) return;
-      if ('report' in update) followUpgrade(upgrade, update);
-      else if ('peerUrls' in update) membership.updatePeerUrls(update.memberID, update.peerUrls);
-      else if (update.memberAttributes !== null) {
-        const { memberID, memberAttributes, incarnation, feature, standby } = update;
-        const { name, clientUrls } = memberAttributes;
-        membership.publish(memberID, name, clientUrls, incarnation, feature, standby);
-      }
+      if ('enablesAuth' in update) isAuthEnabled = update.enablesAuth;
+      else if ('report' in update) followUpgrade(upgrade, update);
+      else followMembers(membership, update);
     }
   };
   readStateMeta(reader, (failure, meta) => {
     if (meta === null) return done(failure, null);
     upgrade.feature = meta.feature;
-    const kinds = [RowKind.META, RowKind.MEMBER, RowKind.REMOVED, RowKind.EPOCH, RowKind.TIMELINE];
+    const kinds = [
+      RowKind.META,
+      RowKind.MEMBER,
+      RowKind.REMOVED,
+      RowKind.EPOCH,
+      RowKind.TIMELINE,
+      RowKind.AUTH,
+    ];
     scanRows(reader, kinds, visit, (error) => {
       if (error !== null) return done(error, null);
       done(null, {
@@ -118,6 +156,9 @@ export function readStateSummary(
         isRemoved: (id) => membership.isRemoved(id),
         epochs: timeline.epochs,
         archiveId: archive.view.archiveId,
+        get isAuthEnabled() {
+          return isAuthEnabled;
+        },
         get members() {
           return membership.members;
         },

@@ -1,6 +1,6 @@
 /** The dialing end of a link without a `Dialer`, so that a test chooses every message. */
 import { type Hello, encodeLinkFrames } from '@conclave/wire';
-import { WebSocket } from 'ws';
+import { type ClientOptions, WebSocket } from 'ws';
 import { readHelloResponse } from '../handshake.js';
 import { LINK_VERSION_HEADER, LINK_VERSION_MAX } from '../link-version.js';
 import { CHECKSUM_BYTES, MessageChecksums } from '../message-checksums.js';
@@ -15,9 +15,13 @@ export interface RawLink {
 }
 
 /** Resolves once the listener has responded to `hello`. */
-export async function openRawLink(url: string, hello: Hello): Promise<RawLink> {
+export async function openRawLink(
+  url: string,
+  hello: Hello,
+  tls: ClientOptions = {},
+): Promise<RawLink> {
   const headers = { [LINK_VERSION_HEADER]: String(LINK_VERSION_MAX) };
-  const ws = new WebSocket(url.replace('http', 'ws'), { headers });
+  const ws = new WebSocket(url.replace('http', 'ws'), { ...tls, headers });
   ws.on('error', () => {});
   const closed = new Promise<string>((done) => {
     ws.once('close', (_code, reason) => done(reason.toString()));
