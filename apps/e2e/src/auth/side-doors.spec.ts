@@ -56,7 +56,7 @@ const RPCS = [...METHODS_BY_HTTP_PATH].map(([path, method]): Route => {
 const PEER_PAGES = ['/members', '/members/survey', '/members/hashkv', '/downgrade/enabled'];
 const LINKS = ['/link', '/raft', '/raft/snapshot', '/raft/reverse'];
 const JOINS = ['status', 'announce', 'add', 'promote'].map((type): Route => {
-  const ids = { clusterId: '1', memberId: '2', name: 'm9', feature: 99, staysLearner: false };
+  const ids = { clusterId: '1', memberId: '2', name: 'm9', feature: 99, confirms: false };
   const body = JSON.stringify({
     type,
     token: 'etcd-cluster',
@@ -81,6 +81,7 @@ const ROUTES: readonly Route[] = [
   ...LINKS.map((path): Route => ({ method: 'GET', path, serves: 'none' })),
   ...JOINS,
 ];
+const AGENT = new https.Agent({ keepAlive: true });
 
 let cluster: TestCluster;
 let member: MemberSlot;
@@ -89,13 +90,15 @@ let ports: Record<string, string>;
 /** Resolves with the first part of the body, because a stream does not end. */
 function send(url: string, { method, path, body }: Route, certificate: string, page: object) {
   const headers = { 'content-type': 'application/json', ...conditionsOf(method, path)[0], ...page };
-  const options = { method, path, headers, agent: false, ...cluster.pki.credentials(certificate) };
+  const isTls = url.startsWith('https');
+  const agent = isTls && AGENT;
+  const options = { method, path, headers, agent, ...cluster.pki.credentials(certificate) };
   return new Promise<{ status: number; text: string }>((resolve, reject) => {
-    const { request } = url.startsWith('https') ? https : http;
+    const { request } = isTls ? https : http;
     const sent = request(url, options, (response) => {
       const finish = (text = ''): void => {
         resolve({ status: response.statusCode ?? 0, text });
-        sent.destroy();
+        if (!('content-length' in response.headers)) sent.destroy();
       };
       response.setEncoding('utf8').once('data', finish).once('end', finish);
     });
@@ -149,7 +152,10 @@ beforeAll(async () => {
   await asRoot('auth', 'enable');
 });
 
-afterAll(() => cluster.stop());
+afterAll(() => {
+  AGENT.destroy();
+  return cluster.stop();
+});
 
 test.each(Object.entries(CALLERS))(
   'no route gives the %s more than the table allows',

@@ -138,6 +138,12 @@ test('admits an unknown member once peers report it', () => {
   expect(fixture.handshake()).toBe('welcome');
 });
 
+test('an unknown member that lacks the proof of a server cannot report itself', () => {
+  const fixture = new Fixture();
+  fixture.peers.admit(UNKNOWN_MEMBER, '/raft', () => {}, true);
+  expect(fixture.fetches).toEqual([['http://127.0.0.1:2', 'http://127.0.0.1:3', 'http://seed:1']]);
+});
+
 test('rejects a member that is unreported, or is reported only by another cluster', () => {
   const fixture = new Fixture();
   fixture.remote = { clusterId: CLUSTER, members: [peer(2n), peer(3n)] };
