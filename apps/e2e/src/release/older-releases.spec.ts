@@ -15,7 +15,6 @@ import {
   type TestProcess,
   bundleRelease,
   healthy,
-  httpGet,
   runApp,
   until,
 } from '../testing/process.js';
@@ -148,6 +147,46 @@ testWithCommits(RELEASE_0_5)('a rolling upgrade from 0.5.0 stops at the first me
   });
 });
 
+testWithCommits(RELEASE_0_5)(
+  'an upgraded member exits when its peers start with 0.5.0',
+  async () => {
+    await startRelease(RELEASE_0_5);
+    const [feature] = await featuresOf(m1);
+    const writer = await writeDuring(m2);
+    await stopAll();
+    await restart(m1, 'node');
+    await logs(m1, 'restarting local member');
+    for (const member of [m2, m3]) cluster.startMember(member);
+    await expectExit(m1, STEPS);
+    await restart(m1, `node-${RELEASE_0_5}`);
+    await expectData(writer, feature);
+  },
+);
+
+testWithCommits(RELEASE_0_5, PREVIOUS_RELEASE)(
+  "a dry run and a forced start respect another member's stored never",
+  async () => {
+    await Promise.all([startRelease(RELEASE_0_5), bundleRelease(PREVIOUS_RELEASE)]);
+    for (const member of cluster.members) {
+      const flags = member === m2 ? ['--auto-finalize-after=never'] : [];
+      await restart(member, `node-${PREVIOUS_RELEASE}`, ...flags);
+      await healthy(member);
+    }
+    const status = ['upgrade', 'status', `--endpoints=${m1.clientUrl}`];
+    await until('the report is stored', async () =>
+      /never/.test((await runApp(`cli-${PREVIOUS_RELEASE}`, status)).stdout),
+    );
+    await stopAll();
+    const refusal = 'is never, as stored by member m2';
+    const preview = await runApp('node', [...cluster.memberArguments(m1), '--dry-run']);
+    expect(preview).toMatchObject({ code: 1, stdout: expect.stringContaining(refusal) });
+    await restart(m1, 'node', '--force-new-cluster');
+    await expectExit(m1, refusal);
+    await restart(m1, 'node', '--force-new-cluster', `--finalize-upgrade=${CURRENT_FEATURE}`);
+    await healthy(m1);
+  },
+);
+
 testWithCommits(RELEASE_0_5)('a member without data does not replace one of 0.5.0', async () => {
   await startRelease(RELEASE_0_5, 0, ['--auto-join']);
   const list = () => runApp('cli', ['member', 'list', `--endpoints=${m2.clientUrl}`]);
@@ -192,13 +231,13 @@ testWithCommits(RELEASE_0_6)(
   'members and gateways of 0.6.0 are refused, although they have the feature number and the link version',
   async () => {
     await startRelease(RELEASE_0_6, 1);
-    const writer = await upgradeOneByMistake(RELEASE_0_6, async () => {
-      await Promise.all([m1, m2, m3].map((member) => logs(member, STEPS)));
-      await logs(m1, 'upgrade the gateway');
-      expect((await httpGet(`${m1.clientUrl}/health`)).status).toBe(0);
-    });
-    await stopAll();
-    for (const member of cluster.members) await restart(member, 'node');
+    const writer = await upgradeOneByMistake(RELEASE_0_6, () => expectExit(m1, STEPS));
+    await Promise.all(cluster.members.map(({ process }) => process.stop('SIGTERM')));
+    for (const member of [m1, m2]) await restart(member, 'node');
+    // A minority of that release is refused, and stops no member.
+    cluster.startMember(m3);
+    await Promise.all([logs(m3, STEPS), logs(m1, 'upgrade the gateway'), healthy([m1, m2])]);
+    await restart(m3, 'node');
     await expectData(writer, CURRENT_FEATURE);
   },
 );

@@ -72,6 +72,7 @@ export class LinkNetwork implements PeerNetwork {
       identity: () => side.identity(),
       admit: (...request) => side.admit(...request),
       releaseSeen: (id, isOlder) => side.releaseSeen(id, isOlder),
+      unsupportedSeen: (id, text) => side.unsupportedSeen(id, text),
       accepted: (socket, hello, path, peer) => {
         if (path === '/raft') return this.#links.accepted(socket, hello);
         if (path === '/raft/snapshot') return this.#snapshots.accepted(socket, hello);

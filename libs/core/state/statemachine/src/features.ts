@@ -67,17 +67,20 @@ export interface RaiseObstacles {
   /** The names or URLs of the members that run an older release. */
   readonly olderMembers: readonly string[];
   readonly isHeld: boolean;
-  /** Whether `--auto-finalize-after` is `never`, here or in a member's stored report. */
+  /** Whether this member's `--auto-finalize-after` is `never`. */
   readonly isManual: boolean;
+  /** The names of the members whose stored report has that value. It outlives their flag. */
+  readonly manualMembers: readonly string[];
   /** The value of `--finalize-upgrade`, or 0. */
   readonly approvedFeature: number;
 }
 
 /** Returns why a member must exit instead of raising the number from `feature`, or null if it may. */
 export function refusalToRaise(feature: number, obstacles: RaiseObstacles): string | null {
-  const { olderMembers, isHeld, isManual, approvedFeature } = obstacles;
+  const { olderMembers, isHeld, isManual, manualMembers, approvedFeature } = obstacles;
   const problem = `this release must raise the cluster's feature number from ${feature} to ${FEATURE_MIN}, which cannot be undone, but`;
-  const needsApproval = (isHeld || isManual) && approvedFeature < FEATURE_MIN;
+  const needsApproval =
+    (isHeld || isManual || manualMembers.length > 0) && approvedFeature < FEATURE_MIN;
   const remedy =
     'To upgrade, save a backup, stop all servers, and start this release on all of them' +
     (needsApproval ? `, with --finalize-upgrade=${FEATURE_MIN} on each member` : '') +
@@ -85,7 +88,9 @@ export function refusalToRaise(feature: number, obstacles: RaiseObstacles): stri
   if (olderMembers.length > 0)
     return `${problem} an older release is running (${olderMembers.join(', ')}). ${remedy}`;
   if (!needsApproval) return null;
-  return `${problem} ${isHeld ? 'the upgrade is held' : '--auto-finalize-after is never'}. ${remedy}`;
+  if (isHeld) return `${problem} the upgrade is held. ${remedy}`;
+  const source = isManual ? '' : `, as stored by ${manualMembers.join(', ')}`;
+  return `${problem} --auto-finalize-after is never${source}. ${remedy}`;
 }
 
 /** Returns the error message for a build that is too old for the cluster. */

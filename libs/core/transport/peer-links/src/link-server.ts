@@ -76,6 +76,8 @@ export interface LinkServerPorts extends Pick<
   ): void;
   /** Called for each `hello` of a member of this cluster, even if it is refused. */
   releaseSeen?(memberId: bigint, isOlder: boolean): void;
+  /** Called after a member of this cluster was refused for its release. */
+  unsupportedSeen?(memberId: bigint, text: string): void;
   /** Resolves to true if this admitted member is found to run `UNSUPPORTED_RELEASE`. Never rejects. */
   runsUnsupportedRelease?(memberId: bigint): Promise<boolean>;
   /** Takes ownership of a connection after the handshake response has been sent. */
@@ -243,16 +245,19 @@ export class LinkServer {
     const ports = this.#ports;
     const isMember = hello.role === 'member';
     const isOlder = isOlderVersion(linkVersion);
-    if (isMember && hello.clusterId === ports.identity().clusterId)
-      ports.releaseSeen?.(hello.from, isOlder);
-    const code = 'unknown-format';
-    const text = isMember ? UNSUPPORTED_MEMBER : UNSUPPORTED_GATEWAY;
-    if (linkVersion === null) return done({ code, text: `${text}. ${MISSING_HEADER_ADVICE}` });
-    if (release.version === UNSUPPORTED_RELEASE) return done({ code, text });
+    const isOwnMember = isMember && hello.clusterId === ports.identity().clusterId;
+    if (isOwnMember) ports.releaseSeen?.(hello.from, isOlder);
+    const refuse = (advice = ''): void => {
+      const text = (isMember ? UNSUPPORTED_MEMBER : UNSUPPORTED_GATEWAY) + advice;
+      done({ code: 'unknown-format', text });
+      if (isOwnMember) ports.unsupportedSeen?.(hello.from, text);
+    };
+    if (linkVersion === null) return refuse(`. ${MISSING_HEADER_ADVICE}`);
+    if (release.version === UNSUPPORTED_RELEASE) return refuse();
     const admitted = (reason: RefusalReason | null): void => {
       if (reason !== null || !isOlder || path !== '/raft' || !ports.runsUnsupportedRelease)
         return done(reason);
-      void ports.runsUnsupportedRelease(hello.from).then((is) => done(is ? { code, text } : null));
+      void ports.runsUnsupportedRelease(hello.from).then((is) => (is ? refuse() : done(null)));
     };
     ports.admit(hello, path, admitted, this.#lacksProof(socket));
   }

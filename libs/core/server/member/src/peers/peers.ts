@@ -9,6 +9,7 @@ import {
   type Clock,
   type Probe,
   hexId,
+  quorumOf,
   totalDelayMs,
 } from '@conclave/base';
 import type { KnownPeer, RemoteCluster } from '@conclave/recovery';
@@ -90,6 +91,8 @@ export interface PeerNetworkEvents {
   refused(to: bigint, code: RefusalCode, text: string, timeline?: TimelineStamp): void;
   /** A handshake, even a refused one, has shown whether this member runs an older release. */
   releaseSeen(id: bigint, isOlder: boolean): void;
+  /** This member was refused, because its release is not supported. `text` has the steps. */
+  unsupportedSeen(id: bigint, text: string): void;
   /** This member has opened a connection on behalf of a peer that cannot reach it. */
   dialedInReverse(): void;
   acceptSnapshot(from: bigint, stream: IncomingStream): IncomingEvents;
@@ -152,6 +155,8 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
   readonly #connectedSinceMs = new Map<bigint, number>();
   /** The time of each peer's last handshake, if that showed an older release. */
   readonly #olderReleaseMs = new Map<bigint, number>();
+  /** When each member was last refused for its release. */
+  readonly #unsupportedMs = new Map<bigint, number>();
 
   constructor(ports: PeersPorts, known: readonly KnownPeer[]) {
     this.#ports = ports;
@@ -199,6 +204,20 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     if (isOlder && this.#linked.has(id))
       this.#olderReleaseMs.set(id, this.#ports.clock.monotonicMs());
     else this.#olderReleaseMs.delete(id);
+  }
+
+  /** A starting member that has no quorum without such peers was upgraded by mistake. */
+  unsupportedSeen(id: bigint, text: string): void {
+    const replica = this.#ports.replica();
+    if (replica === null || replica.published || !this.#linked.has(id)) return;
+    const nowMs = this.#ports.clock.monotonicMs();
+    this.#unsupportedMs.set(id, nowMs);
+    const voters = replica.machine.members.filter(({ isLearner }) => !isLearner);
+    const refused = voters.filter(
+      (one) => nowMs - (this.#unsupportedMs.get(one.id) ?? -Infinity) < OLDER_RELEASE_MS,
+    );
+    if (refused.length > 0 && voters.length - refused.length < quorumOf(voters.length))
+      this.#ports.fatal(text);
   }
 
   roundTripMs(id: bigint): number {
@@ -412,6 +431,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       this.#advertisedUrls.delete(id);
       this.#heardMs.delete(id);
       this.#olderReleaseMs.delete(id);
+      this.#unsupportedMs.delete(id);
       this.#network.removePeer(id);
       this.#connectedSinceMs.delete(id);
     }

@@ -283,6 +283,9 @@ export class Observer {
     }
     const listed = configured && !isUnknown(configured) ? configured.members : initialCluster;
     let urls = listed.flatMap((member) => (member.name === name ? [] : member.peerURLs));
+    // An automatic join may have found a leader that the configuration does not list.
+    for (const { peerURLs, reply } of this.#known.contacts ?? [])
+      if (reply.type === 'member' && reply.isLeader) urls = [...new Set([...urls, ...peerURLs])];
     // Behind proxies that hold connections, new members would wait for each other's timeouts.
     if (data.type === 'member' || (urls.length > 0 && !this.flags.onlyJoins)) yield* this.listen();
     if (data.type !== 'member') return yield* this.#query(urls, PEER_TIMEOUT_MS);

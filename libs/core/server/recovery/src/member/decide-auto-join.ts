@@ -22,7 +22,7 @@ import type { UnusableData } from '../formats/join-record.js';
 import { bootstrapAdvice } from './bootstrap-advice.js';
 import { chooseSource, newCluster } from './decide-first-start.js';
 import { predatesRestore, restoreFlags, waitForRestores } from './decide-restore.js';
-import { checkJoinedFeature } from './decide-upgrade.js';
+import { checkOlderLeader } from './decide-upgrade.js';
 import { NO_RESPONSE, type StartFacts, type StartFlags, isProblem, isUnknown } from './facts.js';
 import { findPredecessor, sharesUrl, stillRunning } from './join-rule.js';
 import { type Decision, observe, refuse, waitToJoin, warn } from './plan.js';
@@ -271,7 +271,7 @@ function decideAdmission(
   }
   const leader = findLeader(replies);
   if (typeof leader === 'string') return waitToJoin(leader);
-  const mismatch = leader.isOlderRelease ? checkJoinedFeature(facts, leader.clusterId) : null;
+  const mismatch = leader.isOlderRelease ? checkOlderLeader(facts, leader.clusterId) : null;
   if (mismatch !== null) return mismatch;
   // With a successor at these URLs, the directory is a copy from before a replacement.
   const hasSuccessor = leader.members.some(({ peerURLs }) => sharesUrl(peerURLs, self.peerURLs));

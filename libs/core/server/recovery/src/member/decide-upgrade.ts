@@ -4,17 +4,18 @@
  * A running member makes the same check before the raise. This one precedes every write, so a mistaken
  * rolling upgrade leaves the data as the previous release stored it, and a forced start is covered too.
  */
+import { escapeText, hexId } from '@conclave/base';
 import { FEATURE_MIN, featureTooLow, refusalToRaise } from '@conclave/statemachine';
 import type { MemberIdentity } from '../formats/identities.js';
 import type { Contents } from './contents.js';
 import { type PeerCopy, type StartFacts, type StartFlags, reportsOf } from './facts.js';
-import { type Decision, type Plan, observe, refuse, warn } from './plan.js';
+import { type Decision, type Plan, observe, refuse, waitToJoin, warn } from './plan.js';
 
 /** Returns `plan` if the member may run on its data. A copy becomes a separate cluster, which has no peers. */
 export function checkUpgrade(
   { flags, peers }: StartFacts,
   { clusterId }: MemberIdentity,
-  { upgrade, clusterFeature }: Contents,
+  { upgrade, clusterFeature, members }: Contents,
   plan: Plan,
 ): Decision {
   if (upgrade === undefined) return plan;
@@ -29,10 +30,13 @@ export function checkUpgrade(
   const message = `the feature number will be raised from ${feature} to ${FEATURE_MIN}`;
   const advice =
     'this cannot be undone; to return to the earlier release, you need a backup from it';
-  return (
-    refusal(flags, feature, running, upgrade.heldFeature > feature) ??
-    warn(plan, { message, advice })
-  );
+  const manualMembers = members.flatMap(({ id, name }) => {
+    const report = upgrade.reports.get(id);
+    const isManual = report?.delayMs === 0 && report.feature > feature;
+    return isManual ? `member ${escapeText(name) || hexId(id)}` : [];
+  });
+  const stored = { isHeld: upgrade.heldFeature > feature, manualMembers };
+  return refusal(flags, feature, running, stored) ?? warn(plan, { message, advice });
 }
 
 /** Returns null if a member without usable data may join this cluster. */
@@ -45,7 +49,18 @@ export function checkJoinedFeature(
   const feature = highestFeature(running);
   if (feature > flags.feature) return refuse(featureTooLow(feature, flags.feature));
   const isOlder = running.some((peer) => peer.isOlderRelease) && needsRaise(flags, feature);
-  return isOlder ? refusal(flags, feature, running, false) : null;
+  return isOlder ? refusal(flags, feature, running, { isHeld: false, manualMembers: [] }) : null;
+}
+
+/** Like `checkJoinedFeature`, for a leader that runs an older release. Its silence is no evidence. */
+export function checkOlderLeader(facts: StartFacts, clusterId: bigint): Decision | null {
+  const isKnown = reportsOf(facts.peers ?? []).some(
+    (peer) => peer.clusterId === clusterId && peer.isOlderRelease,
+  );
+  return (
+    checkJoinedFeature(facts, clusterId) ??
+    (isKnown ? null : waitToJoin('the leader has not reported its feature number'))
+  );
 }
 
 function highestFeature(running: readonly PeerCopy[]): number {
@@ -61,9 +76,9 @@ function refusal(
   { finalizesManually: isManual, approvedFeature }: StartFlags,
   feature: number,
   running: readonly PeerCopy[],
-  isHeld: boolean,
+  stored: { readonly isHeld: boolean; readonly manualMembers: readonly string[] },
 ): Decision | null {
   const olderMembers = running.flatMap(({ url, isOlderRelease }) => (isOlderRelease ? url : []));
-  const reason = refusalToRaise(feature, { olderMembers, isHeld, isManual, approvedFeature });
+  const reason = refusalToRaise(feature, { ...stored, olderMembers, isManual, approvedFeature });
   return reason === null ? null : refuse(reason);
 }

@@ -1,6 +1,7 @@
 /** Examples of each start-up decision. `decide.slow.spec.ts` checks the invariants on all facts. */
 import { FEATURE_MIN } from '@conclave/statemachine';
 import { START_FLAGS } from '@conclave/testkit';
+import { UpgradeReport } from '@conclave/wire';
 import type { BootstrapDecision, JoinReply, MemberStatus } from '../formats/join-messages.js';
 import { type UnusableData, newJoinRecord } from '../formats/join-record.js';
 import type { RecoveryRequest } from '../formats/recovery-request.js';
@@ -454,8 +455,12 @@ describe('data below the required feature number', () => {
   const OLD = FEATURE_MIN - 1;
   const stored = (feature: number, heldFeature = 0) => ({
     ...CONTENTS,
-    upgrade: { feature, heldFeature },
+    upgrade: { feature, heldFeature, reports: new Map() },
   });
+  const never = (memberID: bigint, feature = FEATURE_MIN) => {
+    const reports = new Map([[memberID, UpgradeReport.create({ memberID, feature })]]);
+    return { contents: { ...CONTENTS, upgrade: { ...stored(OLD).upgrade, reports } } };
+  };
   const held = { contents: stored(OLD, FEATURE_MIN) };
   const older = peer({ feature: OLD, isOlderRelease: true, hasLeader: true });
   const approved = { approvedFeature: FEATURE_MIN };
@@ -494,6 +499,19 @@ describe('data below the required feature number', () => {
       { flags: { finalizesManually: true } },
       /^refuse: .*is never/,
     ],
+    [
+      "is refused for a member's stored never",
+      never(2n),
+      /^refuse: .*is never, as stored by member m2\./,
+    ],
+    [
+      "is not forced against a member's stored never",
+      { ...never(2n), flags: { force: true } },
+      /^refuse: .*is never/,
+    ],
+    ['starts with the flag despite a stored never', { ...never(2n), flags: approved }, /^continue/],
+    ['ignores the never of a removed member', never(9n), /^continue/],
+    ['ignores the never of an earlier upgrade', never(2n, OLD), /^continue/],
     ['starts with the flag although it is held', { ...held, flags: approved }, /^continue/],
     ['ignores a hold that has ended', { contents: stored(OLD, OLD) }, /^continue/],
     [
@@ -524,6 +542,29 @@ describe('data below the required feature number', () => {
     [
       'is joined once the previous release has finalized it',
       peer({ feature: FEATURE_MIN, isOlderRelease: true, hasLeader: true }),
+      /^join/,
+    ],
+  ]);
+
+  const leader = {
+    type: 'member',
+    clusterId: CLUSTER,
+    memberId: 2n,
+    term: 2,
+    isLeader: true,
+    isOlderRelease: true,
+  } as const;
+  const reply = { ...leader, members: THREE, incarnations: [], decision: null };
+  examples({ flags: { autoJoin: AUTO_JOIN }, contacts: [{ peerURLs: ['http://m2'], reply }] }, [
+    ['is not joined automatically while an older release leads it', older, RUNNING],
+    [
+      "is not joined automatically without the older leader's number",
+      { peers: [] },
+      /^wait: the leader has not reported/,
+    ],
+    [
+      'is joined automatically once it is finalized',
+      peer({ feature: FEATURE_MIN, isOlderRelease: true }),
       /^join/,
     ],
   ]);

@@ -47,14 +47,15 @@ export class FeatureRaise {
 
   #refusal(): string | null {
     const { machine, options, transport } = this.#context;
+    const names = (matches: (id: bigint) => boolean): string[] =>
+      machine.members
+        .filter(({ id }) => matches(id))
+        .map(({ id, name }) => `member ${escapeText(name) || hexId(id)}`);
     return refusalToRaise(machine.feature, {
-      olderMembers: machine.members
-        .filter(({ id }) => transport.runsOlderRelease(id))
-        .map(({ id, name }) => `member ${escapeText(name) || hexId(id)}`),
+      olderMembers: names((id) => transport.runsOlderRelease(id)),
       isHeld: machine.upgrade.isHeld,
-      isManual:
-        options.autoFinalizeMs === Number.POSITIVE_INFINITY ||
-        machine.members.some(({ id }) => machine.upgrade.reportOf(id)?.delayMs === 0),
+      isManual: options.autoFinalizeMs === Number.POSITIVE_INFINITY,
+      manualMembers: names((id) => machine.upgrade.reportOf(id)?.delayMs === 0),
       approvedFeature: options.approvedFeature,
     });
   }

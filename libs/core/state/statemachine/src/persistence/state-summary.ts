@@ -9,6 +9,7 @@ import {
   MemberChange,
   MemberUpdate,
   RequestField,
+  type UpgradeReport,
   UpgradeRow,
   decodeConfChange,
   decodeInternalRaftRequest,
@@ -33,6 +34,8 @@ export interface UpgradeSummary {
   feature: number;
   /** The highest feature number that an operator has held, or 0. */
   heldFeature: number;
+  /** The last report of each member. */
+  readonly reports: Map<bigint, UpgradeReport>;
 }
 
 export interface StateSummary extends StateMeta {
@@ -79,8 +82,14 @@ function updateOf({
   }
 }
 
+function restoreUpgrade(upgrade: UpgradeSummary, { heldFeature, reports }: UpgradeRow): void {
+  upgrade.heldFeature = heldFeature;
+  for (const report of reports) upgrade.reports.set(report.memberID, report);
+}
+
 function followUpgrade(upgrade: UpgradeSummary, { feature, report }: FeatureSet): void {
   upgrade.feature = Math.max(upgrade.feature, feature);
+  if (report !== null) upgrade.reports.set(report.memberID, report);
   if (report?.held) upgrade.heldFeature = Math.max(upgrade.heldFeature, report.feature);
 }
 
@@ -103,13 +112,13 @@ export function readStateSummary(
   const membership = new Membership();
   const timeline = new AppliedTimeline();
   const archive = new ArchiveTimeline();
-  const upgrade = { feature: 0, heldFeature: 0 };
+  const upgrade: UpgradeSummary = { feature: 0, heldFeature: 0, reports: new Map() };
   let isAuthEnabled = false;
   const visit = (kind: number, row: EngineRow): string | null => {
     try {
       if (kind === RowKind.META) {
         if (equalBytes(row.key, MetaKey.UPGRADE))
-          upgrade.heldFeature = UpgradeRow.decode(row.value).heldFeature;
+          restoreUpgrade(upgrade, UpgradeRow.decode(row.value));
         return null;
       }
       if (kind === RowKind.AUTH) {
