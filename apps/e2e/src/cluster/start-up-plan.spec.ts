@@ -1,8 +1,10 @@
 /** Operators' slips at start-up, on a cluster with TLS and authentication. */
+import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@conclave/sdk';
 import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
+import { requiring } from '@conclave/testkit/prerequisites';
 import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { archived } from '../testing/cluster/continuous-backup.js';
@@ -13,6 +15,13 @@ type Three = [MemberSlot, MemberSlot, MemberSlot];
 const READY = 'ready to serve client requests';
 const FORCE = '--force-new-cluster';
 const PASSWORD = 'secret';
+
+const UNSHARE = ['unshare', '--pid', '--fork', '--mount-proc'];
+const inPidNamespace = requiring(
+  test,
+  'PID namespaces',
+  spawnSync('unshare', [...UNSHARE.slice(1), 'true']).status === 0,
+);
 
 let cluster: TestCluster;
 
@@ -75,6 +84,13 @@ describe('three members', () => {
       /^1 [^]*plan: refuse\n.*wiped data directory/,
     );
     expect([filesOf(c), fs.existsSync(empty.dataDir)]).toEqual([files, false]);
+  });
+
+  inPidNamespace('a dry run in another container recognizes the running member', async () => {
+    const [a] = cluster.members as Three;
+    expect(await exits({ ...a, launcher: UNSHARE }, ['--dry-run'])).toMatch(
+      /^0 [^]*plan: continue/,
+    );
   });
 
   test('a copy of a directory is refused, and starts as its own cluster as advised', async () => {

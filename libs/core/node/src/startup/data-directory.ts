@@ -7,7 +7,7 @@ import { KV_OPTIONS } from '@conclave/mvcc';
 import { type DataFacts, FORCE_RECORD } from '@conclave/recovery';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { readDirectory, findDamagedFiles, salvageDirectory } from '@conclave/storage/inspect';
-import { loadLimit, SYSTEM_SCHEDULER } from '@conclave/process';
+import { isLockedByAnother, loadLimit, SYSTEM_SCHEDULER } from '@conclave/process';
 import {
   MemberDirectory,
   MixedDirectory,
@@ -16,7 +16,7 @@ import {
   checkDataDirectory,
   copyMemberAside,
   findPreviousData,
-  lockHolder,
+  lockFile,
   moveMemberAside,
   readMemberLayout,
   settleLogMove,
@@ -145,7 +145,7 @@ export class DataDirectory implements StartupDisk {
     if (layout === null) return { type: 'empty', previous: findPreviousData(this.#path) };
     const [damage] = (await findDamagedFiles(this.#path)).values();
     if (damage !== undefined) throw damageError(damage.message);
-    const isInUse = this.#isDryRun && lockHolder(this.#inMember('')) !== null;
+    const isInUse = this.#isDryRun && isLockedByAnother(lockFile(this.#inMember('')));
     this.#mixed = isInUse
       ? null
       : await inspectMixed(new MixedDirectory(this.#path, layout), this.#scratch);

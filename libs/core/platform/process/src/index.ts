@@ -130,6 +130,6 @@ export {
   type TelemetryExport,
   type TracingFlags,
 } from './telemetry-export.js';
-export { exitImmediately } from './c-library.js';
+export { exitImmediately, isLockedByAnother } from './c-library.js';
 export { notifyStatus, statusProbe } from './service-manager.js';
 export { isRemovedWithContainer, mountSource } from './mounts.js';

@@ -27,7 +27,7 @@ export {
 } from './member/member-layout.js';
 export { MixedDirectory } from './member/mixed-directory.js';
 export { type StateVersion, stateVersions, withStateCopy } from './member/state-versions.js';
-export { lockHolder } from './member/directory-lock.js';
+export { lockFile, lockHolder } from './member/directory-lock.js';
 export {
   copyMemberAside,
   findPreviousData,

@@ -127,10 +127,14 @@ function lockError(error: unknown, member: string): ConclaveError<StorageCode> {
   return storageError('disk', `data directory ${path.dirname(member)}: ${text}`, error);
 }
 
+export function lockFile(member: string): string {
+  return path.join(member, LOCK_DIRECTORY, 'LOCK');
+}
+
 /** Returns the lock holder's PID. It is available only on Linux, within the same container. */
 export function lockHolder(member: string): number | null {
   try {
-    const { ino } = fs.statSync(path.join(member, LOCK_DIRECTORY, 'LOCK'));
+    const { ino } = fs.statSync(lockFile(member));
     for (const line of fs.readFileSync('/proc/locks', 'utf8').split('\n')) {
       const found = /\sPOSIX\s.*\s(\d+) [0-9a-f]+:[0-9a-f]+:(\d+) /.exec(line);
       if (found !== null && Number(found[2]) === ino && Number(found[1]) > 0) {
