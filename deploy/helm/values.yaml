@@ -1,4 +1,8 @@
 # See docs/guides/operators/helm.md.
+#
+# Three values have no fixed default: tls.enabled, auth.enabled and members.flags.auto-compaction-retention.
+# A new release gets true, true and 1h, and an existing one keeps what it runs with. If the chart cannot see that,
+# as with `helm template`, it fails until you set them.
 
 # The prefix of all object names. Defaults to the release name, followed by "-conclave" unless it contains
 # that word. This value and clusterDomain are part of the members' URLs, and cannot change after installation.
@@ -116,7 +120,8 @@ containerSecurityContext:
 tls:
   # Applies to clients and peers, and cannot be turned off again. The chart generates the
   # certificates unless existingSecret or certManager.issuerRef is set.
-  enabled: false
+  # enabled: true
+
   # Also accepts connections without TLS. Use it only while you turn on TLS in a running cluster.
   allowPlaintext: false
   # Requires a certificate from clients. Its common name is the user name.
@@ -136,7 +141,8 @@ tls:
 
 auth:
   # Creates the user root and enables authentication.
-  enabled: false
+  # enabled: true
+
   # A Secret with the root password. If empty, the chart generates one.
   existingSecret: ''
   passwordKey: password
@@ -201,7 +207,7 @@ discovery:
   affinity: {}
   priorityClassName: ''
 
-# The Job that removes members before a scale-down.
+# The Job that removes members before a scale-down. The Jobs that check an upgrade also get its labels and annotations.
 scaleDownJob:
   resources:
     requests: { cpu: 10m, memory: 128Mi }
@@ -230,6 +236,9 @@ monitoring:
 networkPolicy:
   # Restricts the peer and discovery ports to the pods of this release.
   enabled: false
+  # With authentication, admits gateways and new members that have no certificate. Any pod that reaches the peer port
+  # then has full access, so set it only if your cluster enforces this policy.
+  peerNetworkTrusted: false
   # The sources (NetworkPolicy peers) that may use the client and metrics ports. An empty list allows all.
   clientsFrom: []
   metricsFrom: []

@@ -51,7 +51,7 @@ export const OLDEST_NODE_E2E_TESTS = [
 
 /** The one-host guide covers revocations and the replacement of the CA. */
 const HOST_STEPS = 'bootstrap,upgrade,backup,replace-data,lose-quorum,restore-backup';
-const HELM_SCENARIOS = 'delete-pod,wipe,scale,upgrade,lost-quorum,restore-file';
+const HELM_SCENARIOS = 'delete-pod,wipe,scale,refused-upgrade,upgrade,lost-quorum,restore-file';
 const DEPLOY_TEST = 'tools/system-tests/deploy/main.ts';
 const STORM = 'npm run -s bench -- storm --multiples 2 --step-seconds 15';
 

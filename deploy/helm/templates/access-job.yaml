@@ -8,6 +8,7 @@ from the ConfigMap once they respond, so that it cannot undo a later revision.
 `helm template` always renders an installation, and `kubectl apply` can neither change a Job nor run it again.
 That Job gets a random name, because with a checksum, a return to earlier values would not run it.
 */}}
+{{- include "conclave.defaults" . -}}
 {{- $access := .Values.access | default dict -}}
 {{- with $access.declaration }}
 {{- if and .authentication (not $.Values.auth.enabled) }}

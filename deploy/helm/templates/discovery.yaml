@@ -11,6 +11,7 @@ key-file: /etc/conclave/tls/tls.key
 {{- end }}
 {{- end -}}
 
+{{- include "conclave.defaults" . -}}
 {{- $values := .Values.discovery -}}
 {{- if $values.enabled -}}
 apiVersion: apps/v1

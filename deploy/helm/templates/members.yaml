@@ -30,6 +30,9 @@
           valueFrom:
             fieldRef: { fieldPath: "metadata.annotations['conclave/force-new-cluster']" }
         - { name: CONCLAVE_PEER_FALLBACK_HOST, value: {{ include "conclave.host" (list . "-peers") | quote }} }
+        {{- if .Values.networkPolicy.peerNetworkTrusted }}
+        - { name: CONCLAVE_PEER_NETWORK_TRUSTED, value: "true" }
+        {{- end }}
         {{- with $values.autoFinalizeAfter }}
         - { name: CONCLAVE_AUTO_FINALIZE_AFTER, value: {{ quote . }} }
         {{- end }}
@@ -85,6 +88,7 @@
     {{- end }}
 {{- end -}}
 
+{{- include "conclave.defaults" . -}}
 {{- $values := .Values.members -}}
 apiVersion: apps/v1
 kind: StatefulSet

@@ -2,6 +2,7 @@
 Everything that depends on the number of members. Pods read it when they start, so scaling changes no pod
 template. Otherwise, a scale-up would restart the running members while new ones are changing the quorum.
 */}}
+{{- define "conclave.membership" -}}
 {{- $name := include "conclave.name" . -}}
 {{- $names := list -}}
 {{- $peers := list -}}
@@ -10,18 +11,22 @@ template. Otherwise, a scale-up would restart the running members while new ones
 {{- $names = append $names $pod -}}
 {{- $peers = append $peers (printf "%s=%s" $pod (include "conclave.memberUrl" (list $ $pod 2380))) -}}
 {{- end }}
+size: {{ len $names | quote }}
+initial-cluster: {{ join "," $peers | quote }}
+{{- if .Values.tls.enabled }}
+{{- /* Stops a rollback to a revision without TLS; see scale-down-job.yaml. */}}
+requires-tls: {{ not .Values.tls.allowPlaintext | quote }}
+{{- end }}
+{{- /* For each smaller size, the members that scale-down-job.yaml removes to reach it. */}}
+{{- range untilStep 1 (len $names) 1 }}
+remove-for-size-{{ . }}: {{ slice $names . | reverse | join "," | quote }}
+{{- end }}
+{{- end -}}
+
+{{- include "conclave.defaults" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   {{- include "conclave.metadata" (list . "-membership" "member") | nindent 2 }}
 data:
-  size: {{ len $names | quote }}
-  initial-cluster: {{ join "," $peers | quote }}
-  {{- if .Values.tls.enabled }}
-  {{- /* Stops a rollback to a revision without TLS; see scale-down-job.yaml. */}}
-  requires-tls: {{ not .Values.tls.allowPlaintext | quote }}
-  {{- end }}
-  {{- /* For each smaller size, the members that scale-down-job.yaml removes to reach it. */}}
-  {{- range untilStep 1 (len $names) 1 }}
-  remove-for-size-{{ . }}: {{ slice $names . | reverse | join "," | quote }}
-  {{- end }}
+  {{- include "conclave.membership" . | trim | nindent 2 }}

@@ -16,6 +16,7 @@ members still respond without TLS, and have no peer URL with it. Peer URLs keep 
 
 `helm template` always renders an installation, and `kubectl apply` cannot change a Job, so that name has a checksum.
 */}}
+{{- include "conclave.defaults" . -}}
 {{- $checksum := list .Chart.Version .Values | toJson | sha256sum | trunc 8 -}}
 {{- $suffix := ternary (printf "-scale-down-%s" $checksum) "-scale-down" .Release.IsInstall -}}
 {{- $name := include "conclave.name" . -}}

@@ -15,6 +15,7 @@ data:
   {{ last . | quote }}: {{ dig "data" (last .) (randAlphaNum 32 | b64enc) $existing | quote }}
 {{- end -}}
 
+{{- include "conclave.defaults" . -}}
 {{- if and .Values.auth.enabled (not .Values.auth.existingSecret) }}
 ---
 {{ include "conclave.randomSecret" (list . "-root" "member" .Values.auth.passwordKey) }}

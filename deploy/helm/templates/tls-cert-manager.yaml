@@ -1,3 +1,4 @@
+{{- include "conclave.defaults" . -}}
 {{- $tls := .Values.tls -}}
 {{- if and $tls.enabled $tls.certManager.issuerRef -}}
 {{- $name := include "conclave.name" . -}}

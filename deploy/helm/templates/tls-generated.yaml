@@ -2,6 +2,7 @@
 A CA, a server certificate and client certificates for root and the declared users. An upgrade reuses them,
 unless the CA, the names, tls.days or tls.revision have changed.
 */}}
+{{- include "conclave.defaults" . -}}
 {{- $tls := .Values.tls -}}
 {{- if and $tls.enabled (not $tls.existingSecret) (not $tls.certManager.issuerRef) -}}
 {{- $name := include "conclave.name" . -}}

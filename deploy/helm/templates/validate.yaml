@@ -1,4 +1,5 @@
 {{/* Rejects values that the schema cannot check. This template produces no objects. */}}
+{{- include "conclave.defaults" . -}}
 {{- $tls := .Values.tls -}}
 {{- if and $tls.existingSecret $tls.certManager.issuerRef -}}
 {{- fail "tls.existingSecret and tls.certManager.issuerRef are both set; choose one" -}}
@@ -16,6 +17,14 @@
 {{- $wasPlaintext := contains (printf "=%s" (replace "https:" "http:" $url)) $running -}}
 {{- if and $running (not $wasPlaintext) (not (contains (printf "=%s" $url) $running)) -}}
 {{- fail (printf "the members' URLs would change to %s, but the cluster has %s; TLS cannot be turned off, and clusterDomain cannot change. Install a new release and move the data with `conclavectl migrate`" $url $running) -}}
+{{- end -}}
+
+{{- $isTrusted := .Values.networkPolicy.peerNetworkTrusted -}}
+{{- if and $isTrusted (not .Values.networkPolicy.enabled) -}}
+{{- fail "networkPolicy.peerNetworkTrusted is set, but any pod can reach the peer port; set networkPolicy.enabled=true" -}}
+{{- end -}}
+{{- if and .Values.auth.enabled (or (not $tls.enabled) $tls.allowPlaintext) (not $isTrusted) -}}
+{{- fail "with authentication, members reject gateways and new members that have no certificate; set networkPolicy.enabled=true,networkPolicy.peerNetworkTrusted=true. If your cluster does not enforce NetworkPolicies, keep that only until you have completed \"Enable TLS in a running cluster\" in docs/guides/operators/helm.md. A new release can set tls.enabled=true instead" -}}
 {{- end -}}
 
 {{- $members := .Values.members -}}

@@ -37,7 +37,11 @@ const FULL = {
   members: {
     replicas: 5,
     autoFinalizeAfter: 'never',
-    flags: { 'quota-backend-bytes': 8 * 2 ** 30, 'election-timeout': 2000 },
+    flags: {
+      'quota-backend-bytes': 8 * 2 ** 30,
+      'election-timeout': 2000,
+      'auto-compaction-retention': '1h',
+    },
   },
   tls: { enabled: true, extraDnsNames: ['etcd.example.org'], extraIpAddresses: ['192.0.2.1'] },
   auth: { enabled: true },
@@ -77,8 +81,20 @@ const MINIMAL = {
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** Runs Helm without a cluster, unless `args` name one. */
+/** Adds the values that the chart requires without a cluster. */
+function stated(values: Manifest): object {
+  const { tls, auth, members = {} } = values;
+  const flags = { ...(!members.extraEnv && { 'auto-compaction-retention': 0 }), ...members.flags };
+  const open = { tls: { enabled: false, ...tls }, auth: { enabled: false, ...auth } };
+  return { ...values, ...open, members: { ...members, flags } };
+}
+
+/** Runs Helm without a cluster. */
 function helm(values: object, ...args: string[]): Promise<CommandResult> {
+  return runHelm(stated(values), ...args);
+}
+
+function runHelm(values: object, ...args: string[]): Promise<CommandResult> {
   const file = join(directory, 'values.json');
   writeFileSync(file, JSON.stringify(values));
   const env = { KUBECONFIG: join(directory, 'none'), HOME: directory, ...RARE_GC };
@@ -237,6 +253,27 @@ withHelm(
   },
 );
 
+withHelm(
+  'without a cluster, the values must state TLS, authentication and the retention',
+  async () => {
+    const error = async (values: object) => (await runHelm(values, 'template', 'kv', CHART)).stderr;
+    const retention = 'members.flags.auto-compaction-retention.';
+    expect(await error({})).toContain(`set tls.enabled, auth.enabled, ${retention}`);
+    expect(await error({ tls: { enabled: false }, auth: { enabled: false } })).toContain(
+      `; set ${retention}`,
+    );
+  },
+);
+
+withHelm('members trust the peer network only by choice', async () => {
+  const variable = { name: 'CONCLAVE_PEER_NETWORK_TRUSTED', value: 'true' };
+  const networkPolicy = { enabled: true, peerNetworkTrusted: true };
+  const envOf = async (values: object) =>
+    containerOf((await render(values))['StatefulSet/kv-conclave']).env;
+  expect(await envOf({ auth: { enabled: true }, networkPolicy })).toContainEqual(variable);
+  expect(await envOf(FULL)).not.toContainEqual(variable);
+});
+
 withHelm('the disruption budget keeps a quorum at every size', async () => {
   const budgets = [];
   for (let replicas = 1; replicas <= 9; replicas++) {
@@ -349,6 +386,7 @@ withHelm(
 withHelm(
   'the notes name the Secrets for a restore, and the users without a credential',
   async () => {
+    expect(await notes(FULL)).toContain('exec kv-conclave-0 -- conclavectl put greeting hello');
     expect(await notes(FULL)).toContain(
       'get secret backup-key s3 users kv-conclave-root kv-conclave-ca -o',
     );
@@ -363,7 +401,7 @@ withHelm('declared users need a choice about authentication and about other user
   const declaration = { users: { app: {} } };
   const open = await template({ auth: { enabled: false }, access: { declaration, prune: true } });
   expect(open.stderr).toContain('access.declaration.authentication=false');
-  const silent = await template({ auth: { enabled: true }, access: { declaration } });
+  const silent = await template({ ...FULL, access: { declaration } });
   expect(silent.stderr).toContain('access.keepUndeclared=true');
   await render({ access: { declaration: { keys: { a: 'b' } } } });
 });
@@ -431,6 +469,13 @@ withHelm.each([
   [{ tls: { existingSecret: 'a' } }, 'set tls.enabled=true'],
   [{ tls: { ...OPERATORS.tls, existingSecret: 'a' } }, 'choose one'],
   [{ auth: { existingSecret: 'a' } }, 'set auth.enabled=true'],
+  [{ auth: { enabled: true } }, 'peerNetworkTrusted=true'],
+  [{ auth: { enabled: true }, networkPolicy: { enabled: true } }, 'peerNetworkTrusted=true'],
+  [
+    { auth: { enabled: true }, tls: { enabled: true, allowPlaintext: true } },
+    'peerNetworkTrusted=true',
+  ],
+  [{ networkPolicy: { peerNetworkTrusted: true } }, 'set networkPolicy.enabled=true'],
 ])('rejects %j', async (values, message) => {
   expect(await template(values)).toMatchObject({
     code: 1,
@@ -463,6 +508,7 @@ testWithPrograms(
         await server.reported('create', '-f', file, ...strict);
       }
       await checkRepeatedApply(server);
+      await checkDefaults(server);
       await checkUpgrades(server);
       await checkAdvertising(server);
       await checkUnsafeRestarts(server);
@@ -474,10 +520,14 @@ testWithPrograms(
 );
 
 function upgrade(values: object, ...flags: string[]): Promise<CommandResult> {
+  return upgradeRelease('kv', values, ...flags);
+}
+
+function upgradeRelease(name: string, values: object, ...flags: string[]): Promise<CommandResult> {
   const target = ['--kubeconfig', join(directory, 'api/kubeconfig'), '--namespace', 'data'];
   // kubectl validates the objects. Helm would download and parse the API's schema at every call.
   const options = ['--no-hooks', '--disable-openapi-validation', ...target, ...flags];
-  return helm(values, 'upgrade', '--install', 'kv', CHART, ...options);
+  return runHelm(values, 'upgrade', '--install', name, CHART, ...options);
 }
 
 /** `helm template | kubectl apply` must accept a change, and run the access Job again when it is undone. */
@@ -490,6 +540,44 @@ async function checkRepeatedApply(server: ApiServer): Promise<void> {
       /job.batch.applied-conclave-access\S* created/,
     );
   }
+}
+
+/** A new release is closed, and no upgrade or reinstallation changes that or the opposite silently. */
+async function checkDefaults(server: ApiServer): Promise<void> {
+  const settingsAfter = async (name: string, values: object): Promise<string[]> => {
+    expect(await upgradeRelease(name, values)).toMatchObject({ code: 0 });
+    const args = await server.reported(
+      'get',
+      '-n',
+      'data',
+      `statefulset/${name}-conclave`,
+      '-o',
+      'jsonpath={..args}',
+    );
+    return (
+      args.match(/(?<=--)(client-cert-auth|root-password-file|auto-compaction-retention=\w+)/g) ??
+      []
+    );
+  };
+  const closed = ['auto-compaction-retention=1h', 'client-cert-auth', 'root-password-file'];
+  expect(await settingsAfter('new', {})).toEqual(closed);
+  expect(await settingsAfter('new', {})).toEqual(closed);
+
+  const extraEnv = [{ name: 'ETCD_AUTO_COMPACTION_RETENTION', value: '0' }];
+  expect(await settingsAfter('open', stated({ members: { extraEnv } }))).toEqual([]);
+  expect(await settingsAfter('open', {})).toEqual([]);
+
+  const file = join(directory, 'claim.json');
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+  const metadata = { name: 'data-kept-conclave-0', namespace: 'data' };
+  writeFileSync(
+    file,
+    JSON.stringify({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec }),
+  );
+  await server.reported('create', '-f', file);
+  expect((await upgradeRelease('kept', {})).stderr).toContain("the members' volumes exist");
+  const restored = await upgradeRelease('restored', { backup: { restoreFrom: 's3://bucket/old' } });
+  expect(restored.stderr).toContain('continues the data of another cluster');
 }
 
 /** The release has been installed, and upgraded since. */
@@ -527,7 +615,9 @@ async function checkUnsafeRestarts(server: ApiServer): Promise<void> {
   expect(await error({ replicas: 2, allowDowntime: true }, 'next')).toBeUndefined();
   // "Upgrade with downtime" in the guide.
   await server.reported('delete', ...set);
-  expect(await upgrade({ image: { tag: 'next' } }, '--reuse-values')).toMatchObject({ code: 0 });
+  expect(await upgrade({ image: { tag: 'next' } }, '--reuse-values')).toMatchObject({
+    code: 0,
+  });
   expect(await server.reported('get', ...set, '-o', 'jsonpath={.spec.replicas} {..image}')).toMatch(
     /^3 .*:next/,
   );
@@ -536,7 +626,7 @@ async function checkUnsafeRestarts(server: ApiServer): Promise<void> {
 async function checkUpgrades(server: ApiServer): Promise<void> {
   const secretsAfter = async (values: object): Promise<Record<string, unknown>> => {
     expect(await upgrade(values)).toMatchObject({ code: 0 });
-    const ours = ['-n', 'data', '-l', 'app.kubernetes.io/name=conclave'];
+    const ours = ['-n', 'data', '-l', 'app.kubernetes.io/instance=kv'];
     const { items } = JSON.parse(await server.reported('get', 'secrets', ...ours, '-o', 'json'));
     return Object.fromEntries(
       items.map((one: Manifest) => [one.metadata.name, JSON.stringify(one.data)]),

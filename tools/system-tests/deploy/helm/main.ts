@@ -9,8 +9,11 @@ import { defineCommand, messageOf } from '../../../command.js';
 import { seconds, until } from '../engine.js';
 import { Namespace } from './namespace.js';
 import { FLAGS, type HelmOptions, checkOptions } from './options.js';
-import { Release, WAIT_S } from './release.js';
+import { NAME, Release, WAIT_S } from './release.js';
 import { SCENARIOS, type Scenario } from './scenarios.js';
+
+/** The others need values that the profile `default` does not state. */
+const DEFAULT_SCENARIOS = ['rollback', 'wipe', 'scale', 'refused-upgrade', 'upgrade'];
 
 const results: string[] = [];
 
@@ -29,6 +32,12 @@ async function install(release: Release): Promise<string> {
     assert.match(await release.conclavectl('auth', 'status'), /Authentication Status: true/);
     assert.match(await release.conclavectl('user', 'list'), /^app$/m);
     assert.match(await release.conclavectl('get', 'price'), /^\$\(5\)$/m);
+  }
+  if (release.profile === 'default' && release.usesTls) {
+    const notes = await release.namespace.helm('get', 'notes', NAME);
+    const write = /kubectl -n \S+ (exec .* put .*)/.exec(notes)?.[1] ?? '';
+    assert.equal(await release.namespace.kubectl(...write.split(' ')), 'OK');
+    assert.match(await release.conclavectl('auth', 'status'), /Authentication Status: true/);
   }
   await release.checkNoRestarts();
   return `ready after ${time} s`;
@@ -63,7 +72,8 @@ async function runProfile(profile: string, options: HelmOptions): Promise<void> 
   try {
     console.log(`* ${profile}: install in namespace ${name}`);
     report(profile, step, await install(release));
-    for (step of options.scenarios) {
+    const applies = (one: string) => profile !== 'default' || DEFAULT_SCENARIOS.includes(one);
+    for (step of options.scenarios.filter(applies)) {
       console.log(`* ${profile}: ${step}`);
       report(profile, step, await runScenario(release, step));
     }

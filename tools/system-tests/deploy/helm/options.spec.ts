@@ -7,7 +7,7 @@ test('selects every profile and scenario unless some are named', () => {
   expect(
     parse('--helm --context test --image registry:5000/conclave:1 --set a=1 --set b=2'),
   ).toMatchObject({
-    profiles: ['plain', 'secure'],
+    profiles: ['plain', 'secure', 'default'],
     scenarios: ['wipe', 'scale'],
     set: ['a=1', 'b=2'],
     upgradeImage: 'registry:5000/conclave:1',

@@ -11,7 +11,10 @@ export const FLAGS = {
     '',
     'The chart to install, such as that of the previous release; upgrades use deploy/helm',
   ],
-  profiles: ['plain,secure', 'secure adds TLS, authentication and discovery'],
+  profiles: [
+    'plain,secure,default',
+    "secure adds TLS, authentication and discovery; default has the chart's defaults",
+  ],
   scenarios: ['', 'Comma-separated scenarios to run instead of all'],
   set: [[], 'A chart value, such as image.pullPolicy=Never; can be repeated'],
   largeMegabytes: [1_000, 'The data size of wipe-large'],
@@ -34,7 +37,7 @@ export function checkOptions(flags: Options<typeof FLAGS>, known: readonly strin
     if (!/^[^@]+:[^:/]+$/.test(name))
       throw new UsageError(`an image must be NAME:TAG, got "${name}"`);
   }
-  const profiles = selection('profiles', flags.profiles, ['plain', 'secure']);
+  const profiles = selection('profiles', flags.profiles, ['plain', 'secure', 'default']);
   const scenarios = selection('scenarios', flags.scenarios, known);
   return { ...flags, upgradeImage, profiles, scenarios };
 }

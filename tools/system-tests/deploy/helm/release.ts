@@ -21,6 +21,7 @@ const CHART = path.join(ROOT, 'deploy/helm');
 const LIMITED = { resources: { requests: { memory: '256Mi' }, limits: { memory: '256Mi' } } };
 /** A user that does not exist in the image, as on OpenShift. */
 const OTHER_UID = 1_000_650_000;
+const PLAIN_VALUES = { tls: { enabled: false }, auth: { enabled: false } };
 const SECURE_VALUES = {
   tls: { enabled: true },
   auth: { enabled: true, existingSecret: 'root-password' },
@@ -50,11 +51,12 @@ export class Release {
 
   constructor(
     readonly namespace: Namespace,
-    profile: string,
+    readonly profile: string,
     readonly options: HelmOptions,
   ) {
     this.isSecure = profile === 'secure';
-    this.usesTls = this.isSecure;
+    // The defaults of the previous release's chart are open, and an upgrade must keep that.
+    this.usesTls = this.isSecure || (profile === 'default' && options.chart === '');
     this.backupPath = namespace.name;
   }
 
@@ -98,7 +100,12 @@ export class Release {
     this.remember(changes);
     const secrets = { credentialsSecret: 's3', encryptionSecret: 'backup-key' };
     const file = this.namespace.writeJson('values', {
-      members: LIMITED,
+      // A chart that cannot see a StatefulSet needs the retention.
+      members: {
+        ...LIMITED,
+        ...(this.profile !== 'default' && { flags: { 'auto-compaction-retention': 0 } }),
+      },
+      ...(this.profile === 'plain' && PLAIN_VALUES),
       ...(this.isSecure && SECURE_VALUES),
       ...(this.backupUrl !== '' && { backup: { url: this.backupUrl, ...secrets } }),
     });

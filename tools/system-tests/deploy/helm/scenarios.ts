@@ -5,6 +5,7 @@
 import * as assert from 'node:assert/strict';
 import { X509Certificate, randomBytes } from 'node:crypto';
 import { KvService, type Member, PutRequest } from '@conclave/wire';
+import { messageOf } from '../../../command.js';
 import { seconds, until } from '../engine.js';
 import {
   advice,
@@ -45,6 +46,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'restart-members': { run: (release) => restartAll(release, MEMBERS) },
   'restart-all': { run: (release) => restartAll(release, `app.kubernetes.io/instance=${NAME}`) },
   scale: { run: scale },
+  'refused-upgrade': { run: refusedUpgrade, failsNoWrite: true },
   upgrade: { run: upgrade, failsNoWrite: true },
   'upgrade-with-downtime': { run: upgradeWithDowntime },
   'degraded-upgrade': { run: degradedUpgrade, failsNoWrite: true },
@@ -233,6 +235,34 @@ function changeImage(release: Release, image: string): Promise<number> {
 async function upgrade(release: Release): Promise<string> {
   const time = await changeImage(release, release.options.upgradeImage);
   return `all members and gateways are replaced in ${time} s`;
+}
+
+/** Each upgrade must fail with its remedy, and replace no pod. */
+async function refusedUpgrade(release: Release): Promise<string> {
+  const selector = 'app.kubernetes.io/component in (member,gateway)';
+  const pods = await podUids(release, selector);
+  const refuses = (set: string, message: RegExp) =>
+    assert.rejects(release.submit({}, undefined, [`--set=${set}`, ...images]), message);
+  const images = Object.entries(imageValues(release.options.upgradeImage)).map(
+    ([key, value]) => `--set=${key}=${value}`,
+  );
+  await refuses('members.flags.quota-backend-bytes=4GB', /invalid value .*4GB/);
+  await refuses('gateways.flags.log-level=quiet', /log-level.*quiet|quiet.*log-level/);
+  if (!release.usesTls) {
+    // Only the member's data shows this authentication.
+    await release.ledger.stop();
+    await release.conclavectl('user', 'add', 'root:secret');
+    const enabled = await release.conclavectl('auth', 'enable').catch(messageOf);
+    // A member of this release does not cut off its gateways in the first place.
+    if (!enabled.includes('--peer-network-trusted')) {
+      await refuses('gateways.replicas=2', /will refuse gateways/);
+      await release.conclavectl('auth', 'disable', '--user=root:secret');
+    }
+    await release.conclavectl('user', 'delete', 'root');
+    await release.connect();
+  }
+  assert.deepEqual(await podUids(release, selector), pods, 'a refused upgrade must restart no pod');
+  return 'no pod was replaced';
 }
 
 /** Follows "Upgrade with downtime" in the Helm guide. */
