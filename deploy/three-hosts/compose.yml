@@ -220,7 +220,7 @@ services:
       timeout: 11m
       start_period: 10m
 
-  # Validates .env without changing anything, and waits until the other members have a quorum.
+  # Validates .env and previews the servers' start without changing anything, and waits until the other members have a quorum.
   check:
     <<: *setup
     profiles: [tools]
@@ -229,7 +229,8 @@ services:
     environment:
       <<: [*member-environment, *gateway-environment, *discovery-environment]
       NODE_EXTRA_CA_CERTS: ''
-    volumes: ['.:/project:ro', 'member-data:/data:ro', 'member-secrets:/secrets:ro', *backup-key]
+    volumes:
+      ['.:/project:ro', 'member-data:/data:ro', 'member-secrets:/secrets:ro', *backup, *backup-key]
 
   # docker compose run --rm conclavectl doctor
   # It runs in this directory, as its owner. Other paths are read-only, because files there would vanish.

@@ -33,17 +33,19 @@ const FLAGS = {
 
 async function saveImages(
   file: string,
-  { from, image, upgradeImage }: Options<typeof FLAGS>,
+  { from, image, upgradeImage, only }: Options<typeof FLAGS>,
 ): Promise<void> {
   const build = ['-c', 'git archive "$0" | docker build --quiet --tag "$1" -', from, IMAGE];
   await (image ? docker('tag', image, IMAGE) : run('sh', build, { cwd: ROOT }));
   await (upgradeImage
     ? docker('tag', upgradeImage, UPGRADE_IMAGE)
     : docker('build', '--quiet', '--tag', UPGRADE_IMAGE, ROOT));
-  const others = ['deploy/three-hosts', 'examples/compose-service'].flatMap(
+  const monitors = selection('only', only, Object.keys(STEPS)).includes('monitor');
+  const listed = ['deploy/three-hosts', 'examples/compose-service'].flatMap(
     (folder) =>
       readText(ROOT, `${folder}/compose.yml`).match(/(?<=image: )(nats:|node:|prom\/).+/g) ?? [],
   );
+  const others = listed.filter((one) => monitors || !one.startsWith('prom/'));
   for (const other of others)
     await docker('image', 'inspect', other).catch(() => docker('pull', other));
   await docker('save', '--output', file, IMAGE, UPGRADE_IMAGE, ...others);

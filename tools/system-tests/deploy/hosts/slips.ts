@@ -16,6 +16,7 @@ const TYPOS = {
   'CONCLAVE_DISCOVERY_MAX_WAITING=many': /conclave-discovery: .*many/,
   'PUBLISH_ADDRESS=10.0.0.99': /not an address of this host/,
   'BACKUP_KEY=secrets/backup.key': /backup\.key/,
+  'CONCLAVE_AUTH_TOKEN=jwt,sign-method=ES256,priv-key=/missing': /the member would not start/,
   'LOG_DRIVER=locale': /locale/,
 };
 

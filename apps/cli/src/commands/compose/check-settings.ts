@@ -42,6 +42,33 @@ export function checkSettings(environment: Environment, programs: string): strin
 }
 
 /**
+ * Throws if the member or the gateway would refuse to start. `volumes` has the files that `setUpHost`
+ * would give them. A member that would wait is no error, because it may need the other hosts to start too.
+ */
+export function checkStart(environment: Environment, programs: string, volumes: string): void {
+  for (const [server, volume] of [
+    ['node', 'member'],
+    ['gateway', 'gateway'],
+  ] as const) {
+    const moved = Object.entries(environment).map(([name, value]) => [
+      name,
+      value?.replace(/^\/secrets\//, `${join(volumes, volume)}/`),
+    ]);
+    const { status, stdout, stderr } = spawnSync(
+      process.execPath,
+      [join(programs, `conclave-${server}.js`), '--dry-run'],
+      { env: Object.fromEntries(moved), encoding: 'utf8', ...asServer() },
+    );
+    if (status === 0 || stdout.startsWith('plan: wait')) continue;
+    throw new Error(`the ${volume} would not start, and nothing was changed:\n${stderr}${stdout}`);
+  }
+}
+
+function asServer(): { uid?: number; gid?: number } {
+  return process.getuid?.() === 0 ? { uid: SERVER_UID, gid: SERVER_UID } : {};
+}
+
+/**
  * Throws if the member could not use the key that its flag names. Returns a warning if this container may
  * lack one of the member's mounts.
  */
@@ -59,7 +86,6 @@ export function checkBackupKey(environment: Environment, project: string): strin
     throw new Error(`the backup key ${file} is not in the member's container; ${advice}`);
   }
   readBackupKey(file);
-  const asMember = process.getuid?.() === 0 ? { uid: SERVER_UID, gid: SERVER_UID } : {};
-  if (spawnSync('test', ['-r', file], asMember).status !== 1) return null;
+  if (spawnSync('test', ['-r', file], asServer()).status !== 1) return null;
   throw new Error(`the member (uid ${SERVER_UID}) cannot read the backup key ${file}; ${advice}`);
 }

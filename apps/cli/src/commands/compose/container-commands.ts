@@ -1,6 +1,6 @@
 /** The subcommands that run in a service of a Compose file, with the paths of its volumes. */
 import { spawnSync } from 'node:child_process';
-import { chownSync, existsSync, mkdtempSync, readFileSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mountSource } from '@conclave/process';
 import type { Environment } from '../../shared/command.js';
@@ -9,7 +9,7 @@ import { argumentsMax, rowOf } from '../../shared/subcommand/unused-arguments.js
 import { certsRotateCa } from '../certs/ca-rotation.js';
 import { withDirectoryLock } from '../certs/directory-lock.js';
 import { readMemberConfig } from '../recover/member-config.js';
-import { checkBackupKey, checkSettings } from './check-settings.js';
+import { checkBackupKey, checkSettings, checkStart } from './check-settings.js';
 import { writeCredentials } from './credentials.js';
 import { PROJECT_DIRECTORY, SERVER_UID, deployDirectory } from './files.js';
 import { setUpHost } from './host-setup.js';
@@ -20,6 +20,11 @@ import { beginStage, renewStackCertificates } from './stack-certs.js';
 import { setUpStack } from './stack-setup.js';
 
 const PKI = join(PROJECT_DIRECTORY, 'pki');
+const NO_BACKUP = Object.fromEntries(
+  ['CONCLAVE', 'ETCD'].flatMap((prefix) =>
+    ['BACKUP_KEY_FILE', 'BACKUP_URL', 'RESTORE_FROM'].map((name) => [`${prefix}_${name}`, '']),
+  ),
+);
 
 /** Rejects more arguments than the command's usage has, before the command touches a volume. */
 function containerCommand(action: Parameters<typeof withFileErrors>[1]) {
@@ -58,13 +63,21 @@ export const composeWaitForQuorum = containerCommand(async ({ environment }) =>
 );
 
 export const composeCheckHost = containerCommand(async ({ environment, out }) => {
-  const errors = checkSettings(environment, join(deployDirectory(), '..', 'dist'));
+  const programs = join(deployDirectory(), '..', 'dist');
+  const errors = checkSettings(environment, programs);
   if (errors.length > 0) {
     throw new Error(`.env is not valid, and nothing was changed:\n  ${errors.join('\n  ')}`);
   }
   const scratch = mkdtempSync('/tmp/volumes-');
   const summary = await setUpHost(environment, PROJECT_DIRECTORY, scratch);
   const keyWarning = checkBackupKey(environment, PROJECT_DIRECTORY);
+  chmodSync(scratch, 0o755);
+  // This container may lack the member's mount of the key.
+  checkStart(
+    keyWarning === null ? environment : { ...environment, ...NO_BACKUP },
+    programs,
+    scratch,
+  );
   out.print(`${summary}, and its settings are valid`);
   if (keyWarning !== null) out.print(`warning: ${keyWarning}`);
   if (environment['LOG_DRIVER'] === undefined) {

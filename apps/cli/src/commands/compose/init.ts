@@ -114,6 +114,8 @@ async function writeFiles({ directory, hosts, image }: InitOptions, deploy: stri
       `CONCLAVE_TOKEN=${newSecret()}`,
       `CONCLAVE_DISCOVERY=${urls.join()}`,
       `CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS=auto,${hosts.map((host) => `https://${host}:2379`).join()}`,
+      '# Encrypts the backup, once CONCLAVE_BACKUP_URL enables it.',
+      'BACKUP_KEY=secrets/backup-key',
       '# Keeps 100 MB of logs for each container. An empty value selects the default of your Docker engine.',
       'LOG_DRIVER=local',
     ],

@@ -145,7 +145,8 @@ test("the member receives the password files and the backup's key, but not the C
     '  ann: { roles: [app], passwordFile: secrets/ann }\n',
   );
   await expect(setUp('10.0.0.1', { BACKUP_KEY: 'secrets/ann' })).rejects.toThrow('secrets/ann');
-  await setUp('10.0.0.1', { BACKUP_KEY: 'secrets/backup-key' });
+  const BACKUP_KEY = /^BACKUP_KEY=(.*)$/m.exec(read('project', '.env'))?.[1] ?? '';
+  await setUp('10.0.0.1', { BACKUP_KEY });
   expect(
     fs
       .readdirSync(at('volumes/member/access'), { recursive: true, encoding: 'utf8' })
