@@ -10,7 +10,8 @@
 # service. Requires Compose 2.24 or later.
 
 services:
-  # The members find each other here at their first start.
+  # The members find each other here at their first start. In a new stack, the servers replace conclave-compose with
+  # the token that `setup` has generated.
   discovery:
     <<: &conclave
       image: ${CONCLAVE_IMAGE:-conclave:local}
@@ -26,7 +27,7 @@ services:
       CONCLAVE_DISCOVERY_INITIAL_TOKENS: ${CONCLAVE_TOKEN:-conclave-compose}=3
       CONCLAVE_DISCOVERY_TOKEN_TTL: '0'
     ports: ['127.0.0.1:${DISCOVERY_PORT:-8087}:8087']
-    volumes: ['discovery-data:/data']
+    volumes: ['discovery-data:/data', 'gateway-defaults:/gateway-defaults:ro']
 
   # The members store the data. No service may depend on one, because `docker compose up SERVICE` also recreates the
   # dependencies that have changed.
@@ -37,6 +38,7 @@ services:
       discovery: { condition: service_healthy }
     environment:
       CONCLAVE_NAME: node1
+      CONCLAVE_HOST_ALIASES: ${COMPOSE_PROJECT_NAME}-node1-1,${CONCLAVE_HOST_ALIASES:-}
       CONCLAVE_ADVERTISE_CLIENT_URLS: http://node1:2379
       CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: http://node1:2380
       CONCLAVE_DISCOVERY: ${NODE1_DISCOVERY-http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}}
@@ -53,6 +55,7 @@ services:
     <<: *node
     environment:
       CONCLAVE_NAME: node2
+      CONCLAVE_HOST_ALIASES: ${COMPOSE_PROJECT_NAME}-node2-1,${CONCLAVE_HOST_ALIASES:-}
       CONCLAVE_ADVERTISE_CLIENT_URLS: http://node2:2379
       CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: http://node2:2380
       CONCLAVE_DISCOVERY: ${NODE2_DISCOVERY-http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}}
@@ -64,6 +67,7 @@ services:
     <<: *node
     environment:
       CONCLAVE_NAME: node3
+      CONCLAVE_HOST_ALIASES: ${COMPOSE_PROJECT_NAME}-node3-1,${CONCLAVE_HOST_ALIASES:-}
       CONCLAVE_ADVERTISE_CLIENT_URLS: http://node3:2379
       CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: http://node3:2380
       CONCLAVE_DISCOVERY: ${NODE3_DISCOVERY-http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}}
@@ -78,6 +82,7 @@ services:
     depends_on: *needs-discovery
     environment: &gateway
       CONCLAVE_GATEWAY_NAME: gateway1
+      CONCLAVE_GATEWAY_HOST_ALIASES: conclave,host.docker.internal,${COMPOSE_PROJECT_NAME}-gateway1-1,${CONCLAVE_GATEWAY_HOST_ALIASES:-}
       CONCLAVE_GATEWAY_DISCOVERY: http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}
       # Used while the discovery service is down or does not know the members.
       CONCLAVE_GATEWAY_ENDPOINTS: http://node1:2380,http://node2:2380,http://node3:2380
@@ -92,6 +97,7 @@ services:
     environment:
       <<: *gateway
       CONCLAVE_GATEWAY_NAME: gateway2
+      CONCLAVE_GATEWAY_HOST_ALIASES: conclave,host.docker.internal,${COMPOSE_PROJECT_NAME}-gateway2-1,${CONCLAVE_GATEWAY_HOST_ALIASES:-}
     ports: ['${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY2_PORT:-2389}:2379']
 
   # Stores the change feed.
@@ -136,7 +142,9 @@ services:
       CONCLAVE_DISCOVERY: http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}
       CONCLAVE_INITIAL_CLUSTER_STATE: existing
       CONCLAVE_REJOIN_AFTER_REMOVAL: 'true'
+      CONCLAVE_GROW_TO: ${CONCLAVE_GROW_TO:-5}
       CONCLAVE_NAME: node4
+      CONCLAVE_HOST_ALIASES: ${COMPOSE_PROJECT_NAME}-node4-1,${CONCLAVE_HOST_ALIASES:-}
       CONCLAVE_ADVERTISE_CLIENT_URLS: http://node4:2379
       CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: http://node4:2380
     volumes: ['node4-data:/data', *stack, *backup, *backup-key]
@@ -147,6 +155,7 @@ services:
     environment:
       <<: *added-member
       CONCLAVE_NAME: node5
+      CONCLAVE_HOST_ALIASES: ${COMPOSE_PROJECT_NAME}-node5-1,${CONCLAVE_HOST_ALIASES:-}
       CONCLAVE_ADVERTISE_CLIENT_URLS: http://node5:2379
       CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: http://node5:2380
     volumes: ['node5-data:/data', *stack, *backup, *backup-key]
@@ -157,6 +166,7 @@ services:
     environment:
       <<: *gateway
       CONCLAVE_GATEWAY_NAME: gateway3
+      CONCLAVE_GATEWAY_HOST_ALIASES: conclave,host.docker.internal,${COMPOSE_PROJECT_NAME}-gateway3-1,${CONCLAVE_GATEWAY_HOST_ALIASES:-}
     ports: ['${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY3_PORT:-2399}:2379']
 
   gateway4:
@@ -165,6 +175,7 @@ services:
     environment:
       <<: *gateway
       CONCLAVE_GATEWAY_NAME: gateway4
+      CONCLAVE_GATEWAY_HOST_ALIASES: conclave,host.docker.internal,${COMPOSE_PROJECT_NAME}-gateway4-1,${CONCLAVE_GATEWAY_HOST_ALIASES:-}
     ports: ['${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY4_PORT:-2409}:2379']
 
   otel-collector:
@@ -209,6 +220,7 @@ networks:
   clients:
     name: ${CONCLAVE_NETWORK:-${COMPOSE_PROJECT_NAME:-conclave}_clients}
 
+# The default files hold a placeholder, for which `setup` generates a secret.
 secrets:
   nats-token:
     file: ${NATS_TOKEN_FILE:-./deploy/secrets/nats-token}

@@ -4,6 +4,7 @@
 x-member: &member
   CONCLAVE_LISTEN_CLIENT_URLS: http://0.0.0.0:2379,https://0.0.0.0:2379
   CONCLAVE_LISTEN_PEER_URLS: http://0.0.0.0:2380,https://0.0.0.0:2380
+  CONCLAVE_PEER_NETWORK_TRUSTED: ${CONCLAVE_PEER_NETWORK_TRUSTED:-true}
 
 x-gateway: &gateway
   environment:

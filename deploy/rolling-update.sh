@@ -1,6 +1,7 @@
 #!/bin/sh
 # Applies a new image or new settings to the stack of docker-compose.yml, one container at a time. Run it where you
-# run `docker compose`. It stops at the first container that does not become healthy, and can be run again.
+# run `docker compose`. It stops before the first restart if a member or a gateway would refuse to start, and at
+# the first container that does not become healthy. It can be run again.
 # With --force-recreate, it also restarts the servers that have not changed.
 set -eu
 . "$(dirname "$0")/compose/common.sh"
@@ -35,6 +36,21 @@ for service in $(matching 'certs|setup'); do
   output=$(docker compose --progress quiet up --no-build --exit-code-from "$service" "$service" 2>&1) || fail "$output"
   echo "$output" | grep -o 'warning: .*' || :
 done
+
+# `run` has the image, the settings and the volumes that the server would get. A server that is down loses nothing.
+check() {
+  output=$(run -e "$2=true" "$1" 2>&1) || echo "$output" | grep -q '^plan: wait' ||
+    fail "$output
+$1 would not start, so no server was restarted; correct the cause above, and run this script again"
+}
+# The previous release cannot preview a start from another container. Its gateway has no --dry-run.
+help=$(run setup conclave-gateway --help)
+if echo "$help" | grep -e --dry-run > /dev/null; then
+  echo 'checking the new image and settings'
+  for member in $healthy; do check "$member" CONCLAVE_DRY_RUN; done
+  for gateway in $gateways; do check "$gateway" CONCLAVE_GATEWAY_DRY_RUN; done
+fi
+
 for service in $(matching discovery); do update "$@" "$service"; done
 # NATS restarts once, a few seconds after `setup` has changed its token. That can interrupt the first wait.
 for service in $(matching nats); do (update "$service") 2> /dev/null || update "$service"; done

@@ -21,6 +21,7 @@ x-member: &member
   CONCLAVE_PEER_CLIENT_CERT_AUTH: 'true'
   CONCLAVE_PEER_TRUSTED_CA_FILE: *ca
   CONCLAVE_PEER_CERT_ALLOWED_HOSTNAME: peer.conclave
+  CONCLAVE_PEER_NETWORK_TRUSTED: ${CONCLAVE_PEER_NETWORK_TRUSTED:-false}
   ETCD_CLIENT_CRL_FILE: ${ETCD_CLIENT_CRL_FILE:-/certs/revoked.crl}
   ETCD_PEER_CRL_FILE: ${ETCD_PEER_CRL_FILE:-/certs/revoked.crl}
   # Used to verify the certificate of the discovery service.

@@ -5,7 +5,6 @@ set -eu
 . "$(dirname "$0")/compose/common.sh"
 export QUORUM_WAIT_S=30
 
-run() { docker compose --progress quiet run --rm --no-deps -T "$@"; }
 recover() { node=$1 && shift && run --use-aliases "$node" conclavectl recover "$@"; } # Peers check its address.
 check_member() { echo "$members" | grep -q -x -F -e "$1" || fail "$1 is not one of the members:" $members; }
 is_ready() { docker compose exec -T -e HEALTH_URL=http://127.0.0.1:2381/readyz "$1" node /opt/conclave/healthcheck.js 2> /dev/null; }

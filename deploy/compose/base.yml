@@ -52,6 +52,11 @@ x-no-backup: &no-backup
   AWS_SECRET_ACCESS_KEY: ''
   AWS_SESSION_TOKEN: ''
 
+# Without authentication, the gateways refuse to be published beyond loopback.
+x-published: &published
+  STACK_PUBLISH_ADDRESS: ${PUBLISH_ADDRESS:-}
+  PUBLISH_WITHOUT_AUTH:
+
 services:
   member:
     <<: *container
@@ -67,14 +72,17 @@ services:
       CONCLAVECTL_DEPLOYMENT: compose
       # The member reads its defaults for compaction and the change feed from this volume.
       STACK_DIR: /stack
+      STACK_TOKEN_FILE: /stack/discovery-token
       STACK_MEMORY_FRACTION: 0.25
       CONCLAVE_DATA_DIR: /data
       CONCLAVE_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
       CONCLAVE_LISTEN_PEER_URLS: http://0.0.0.0:2380
       CONCLAVE_LISTEN_METRICS_URLS: http://0.0.0.0:2381
+      # The members are only on the project's own network, and publish no port.
+      CONCLAVE_PEER_NETWORK_TRUSTED: ${CONCLAVE_PEER_NETWORK_TRUSTED:-true}
       CONCLAVE_AUTO_JOIN: ${CONCLAVE_AUTO_JOIN:-${ETCD_AUTO_JOIN:-true}}
-      # The profile five-members exceeds the size of the token on purpose.
-      CONCLAVE_GROW_TO: ${CONCLAVE_GROW_TO:-${ETCD_GROW_TO:-5}}
+      # The profile five-members raises the limit of the discovery token.
+      COMPOSE_PROFILES:
       # In .env, this would apply to every member.
       CONCLAVE_FORCE_NEW_CLUSTER: ''
       ETCD_FORCE_NEW_CLUSTER: ''
@@ -95,13 +103,14 @@ services:
       # A gateway is not healthy before its members are, and `up --wait` fails once it counts as unhealthy.
       start_period: 10m
     environment:
-      <<: [*served, *no-backup]
+      <<: [*served, *no-backup, *published]
       CONCLAVE_GATEWAY_METRICS: ${CONCLAVE_GATEWAY_METRICS:-extensive}
       CONCLAVE_GATEWAY_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
       CONCLAVE_GATEWAY_LISTEN_METRICS_URLS: http://0.0.0.0:2381
       STACK_MEMORY_FRACTION: 0.125
       # The default of CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS, if this volume shows that the stack was created with it.
       STACK_DEFAULTS_DIR: /gateway-defaults
+      STACK_TOKEN_FILE: &token-file /gateway-defaults/discovery-token
       STACK_GATEWAY_URLS: auto,http://${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY1_PORT:-2379},http://${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY2_PORT:-2389}
 
   discovery:
@@ -110,6 +119,7 @@ services:
     healthcheck: *health
     environment:
       <<: [*served, *no-backup]
+      STACK_TOKEN_FILE: *token-file
       CONCLAVE_DISCOVERY_DATA_DIR: /data
       CONCLAVE_DISCOVERY_LISTEN_CLIENT_URLS: http://0.0.0.0:8087
       CONCLAVE_DISCOVERY_LISTEN_METRICS_URLS: http://0.0.0.0:2381
@@ -138,9 +148,10 @@ services:
     command: [conclavectl, compose, setup-stack]
     secrets: [nats-token, grafana-password]
     environment:
-      <<: *no-backup
+      <<: [*no-backup, *published]
       # Compose does not recreate a container if only the path of a secret has changed.
       SECRET_FILES: ${NATS_TOKEN_FILE:-} ${GRAFANA_PASSWORD_FILE:-}
+      STACK_TOKEN_FILE: *token-file
       PROJECT_NAME: ${COMPOSE_PROJECT_NAME:-}
       HOST_DIRECTORY: ${PWD:-}
 

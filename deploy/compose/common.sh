@@ -5,6 +5,7 @@ deploy=$(dirname "$0")
 services=$(docker compose config --services)
 
 fail() { echo "$*" >&2; exit 1; }
+run() { docker compose --progress quiet run --rm --no-deps -T "$@"; }
 matching() { echo "$services" | grep -x -E "$1" | sort; }
 
 # Without --no-build, Compose would build a missing image from the current sources, whatever its tag.

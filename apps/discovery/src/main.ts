@@ -1,7 +1,13 @@
 /** The entry point of `conclave-discovery`. */
 import { hostname } from 'node:os';
 import { exportOverOtlp } from '@conclave/otlp';
-import { ownVersionText, runService, SYSTEM_CLOCK, heartbeat } from '@conclave/process';
+import {
+  ownVersionText,
+  runService,
+  SYSTEM_CLOCK,
+  heartbeat,
+  withStackToken,
+} from '@conclave/process';
 import { DISCOVERY_CATALOGUE } from '@conclave/telemetry';
 import { type DiscoveryConfig, loadConfig, usage } from './config.js';
 import { DiscoveryService } from './discovery-service.js';
@@ -15,7 +21,7 @@ let service: DiscoveryService | null = null;
 runService<DiscoveryConfig>({
   program: 'conclave-discovery',
   nameOf: () => hostname(),
-  load: loadConfig,
+  load: (args, env) => loadConfig(args, withStackToken(env)),
   show: (what) => (what === 'version' ? ownVersionText() : usage(what)),
   stopMsMax: (config) => config.shutdownGraceMs + CLOSE_MS_MAX,
   catalogue: DISCOVERY_CATALOGUE,

@@ -3,6 +3,7 @@
  * and sockets. A gateway has no durable state.
  */
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { AccessLog, GatewayTokenUsers } from '@conclave/access-log';
 import { consoleEndpoint } from '@conclave/console-server';
 import { jsonEndpoint, plainEndpoint, socketEndpoint } from '@conclave/http-api';
@@ -23,6 +24,8 @@ import {
   whenDrained,
   SharedBeats,
 } from '@conclave/peer-links';
+import { callOnce } from '@conclave/sockets';
+import { AuthService } from '@conclave/wire';
 import { v2Endpoint } from '@conclave/v2-http';
 import { gatewayDial } from './gateway-dial.js';
 import {
@@ -49,6 +52,7 @@ import { messageMemoryCheck } from './message-memory.js';
 const CLOSE_SESSIONS_MS = 500;
 /** The time to remove the keys of the `Lock` and `Campaign` calls that the shutdown has ended. */
 const LEAVE_QUEUES_MS = 2_000;
+const AUTH_STATUS_MS = 2_000;
 
 /** IDs use the system's entropy for all 64 bits. Jitter needs only a seeded generator. */
 function createRandom(): { uint64(): bigint; fraction(): number } {
@@ -192,6 +196,26 @@ export class Gateway {
     gateway.#isListening = true;
     gateway.#logIfReady();
     return gateway;
+  }
+
+  /** Queries the members without listening, and waits until one responds. */
+  static async readsAuthEnabled(config: GatewayConfig, telemetry: Telemetry): Promise<boolean> {
+    const gateway = new Gateway({ ...config, feed: null, accessLog: null }, telemetry, null);
+    const { path, response } = AuthService.authStatus;
+    for (;;) {
+      const reply = await new Promise<Uint8Array | null>((done) =>
+        callOnce(
+          gateway.#core.router,
+          path,
+          new Uint8Array(),
+          AUTH_STATUS_MS,
+          (_code, _text, bytes) => done(bytes),
+        ),
+      );
+      if (reply !== null) return gateway.stop().then(() => response.decode(reply).enabled);
+      telemetry.log('info', 'waiting for a member to report whether authentication is enabled');
+      await sleep(AUTH_STATUS_MS);
+    }
   }
 
   /** The client URLs with the ports that were actually bound. */

@@ -13,6 +13,7 @@ import { composeEnvironment } from './compose-environment.js';
 import { type GatewayConfig, loadConfig, tokenClients, usage } from './config.js';
 import { GatewayTls } from './gateway-tls.js';
 import { Gateway } from './gateway.js';
+import { refuseOpenPublication } from './open-publication.js';
 
 /** The process exits this long after `--shutdown-grace` even if shutdown has not finished. */
 const CLOSE_MS_MAX = 2_500;
@@ -36,6 +37,7 @@ runService<GatewayConfig>({
   catalogue: GATEWAY_CATALOGUE,
   startExport: exportOverOtlp,
   async start(config, lifecycle, tracer) {
+    await refuseOpenPublication(config, process.env, lifecycle.telemetry);
     if (config.dryRun) return dryRun(config, lifecycle);
     applyMemoryBudget(config.memoryLimit, config.memory, lifecycle.telemetry);
     const gateway = await Gateway.start(config, lifecycle.telemetry, tracer);

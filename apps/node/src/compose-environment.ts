@@ -1,7 +1,7 @@
 /** Adapts the variables that a member receives from the Compose files, which pass `.env` to every server. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import type { Environment } from '@conclave/process';
+import { type Environment, withStackToken } from '@conclave/process';
 import { writeFileDurablySync } from '@conclave/storage/files';
 
 /** These belong to Compose and to the other servers, so the member must not report them as unrecognized. */
@@ -20,7 +20,9 @@ const FEED_DEFAULTS = {
  */
 export function composeEnvironment(args: readonly string[], given: Environment): Environment {
   if (given['CONCLAVECTL_DEPLOYMENT'] !== 'compose') return given;
-  const env = Object.fromEntries(Object.entries(given).filter(([name]) => !FOREIGN.test(name)));
+  const env = Object.fromEntries(
+    Object.entries(withStackToken(given)).filter(([name]) => !FOREIGN.test(name)),
+  );
   const stack = given['STACK_DIR'];
   if (stack === undefined) return env;
   // The previous release's Compose file passes these, whatever else the operator has set.
@@ -41,6 +43,8 @@ export function composeEnvironment(args: readonly string[], given: Environment):
     if (fs.existsSync(path.join(stack, 'nats-tls')))
       defaults['FEED_NATS_CA_FILE'] = '/certs/ca.crt';
   }
+  // After a recovery, any of the five may be the last to rejoin.
+  if (env['COMPOSE_PROFILES']?.includes('five-members')) defaults['GROW_TO'] = '5';
   const compacts = compactsByDefault(stack, setting('DATA_DIR') ?? '');
   if (compacts && setting('AUTO_COMPACTION_MODE') !== 'revision') {
     defaults['AUTO_COMPACTION_RETENTION'] = '1h';

@@ -47,3 +47,16 @@ test.each(['deploy/compose/base.yml', 'deploy/three-hosts/compose.yml'])(
     expect(gateway.healthcheck.start_period).toBe(member.healthcheck.start_period);
   },
 );
+
+test('the peer network is trusted only while it is private and the gateways may lack certificates', () => {
+  const trust = (file: string, member: string) =>
+    servicesOf(file)[member].environment.CONCLAVE_PEER_NETWORK_TRUSTED;
+  expect(trust('deploy/compose/base.yml', 'member')).toMatch(/:-true}$/);
+  expect(trust('deploy/allow-plaintext.yml', 'node1')).toMatch(/:-true}$/);
+  expect(trust('deploy/secure.yml', 'node1')).toMatch(/:-false}$/);
+  expect(trust('deploy/three-hosts/compose.yml', 'member')).toBeUndefined();
+  for (const number of [1, 2, 3, 4, 5]) {
+    const { ports, networks } = servicesOf('docker-compose.yml')[`node${number}`];
+    expect({ ports, networks }).toEqual({});
+  }
+});

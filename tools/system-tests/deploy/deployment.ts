@@ -104,7 +104,15 @@ export class Deployment {
   async checkBootstrap(): Promise<string> {
     const discovery = this.url('127.0.0.1', Number(this.project.env['DISCOVERY_PORT']));
     const trust = this.#secrets ? { ca: this.#secrets.ca } : undefined;
-    const { body } = await httpGet(`${discovery}/v1/clusters/conclave-compose`, trust);
+    assert.equal((await httpGet(`${discovery}/v1/clusters/conclave-compose`, trust)).status, 404);
+    const token = await this.project.compose(
+      'exec',
+      '-T',
+      'node1',
+      'cat',
+      '/stack/discovery-token',
+    );
+    const { body } = await httpGet(`${discovery}/v1/clusters/${token}`, trust);
     const { members, size } = JSON.parse(body) as { members: unknown[]; size: number };
     assert.equal((await this.project.members('node1')).length, NODES.length);
     return `${members.length} of ${size} registered`;

@@ -9,7 +9,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { Random } from '@conclave/base';
 import { freePorts } from '@conclave/testkit/ports';
-import { PREVIOUS_RELEASE } from '../../../../apps/e2e/src/testing/process.js';
+import { PREVIOUS_RELEASE, httpGet } from '../../../../apps/e2e/src/testing/process.js';
 import {
   followAdvice,
   followClientAdvice,
@@ -17,11 +17,15 @@ import {
 import { type Options, defineCommand, messageOf, selection } from '../../../command.js';
 import { ROOT } from '../../../workspace/files.js';
 import { testComposeWithdrawal } from '../compose-withdrawal.js';
-import { docker, run, seconds, until } from '../engine.js';
+import { NODES, docker, run, seconds, until } from '../engine.js';
 import { SECTIONS, type Section, checkWhole, natsToken } from './sections.js';
 import { DEFAULT_PORTS, Stack } from './stack.js';
 
 const INTERRUPT_MS_MAX = 30_000;
+const REFUSED_SETTINGS = [
+  ['CONCLAVE_QUOTA_BACKEND_BYTES', '4GB', /"4GB"[^]*node1 would not start/],
+  ['PUBLISH_ADDRESS', '0.0.0.0', /PUBLISH_WITHOUT_AUTH=true[^]*gateway1 would not start/],
+] as const;
 const FLAGS = {
   guide: [false, 'Selects this test'],
   seed: [0, 'Selects the order and the interruptions of the second pass; 0 picks a seed'],
@@ -51,7 +55,19 @@ async function startPreviousRelease(stack: Stack, { image, from }: Flags): Promi
   await stack.checkFeed('change-me');
 }
 
-/** The stack must keep its compaction and its NATS token, and warn about the token. */
+/** Services reach a gateway by each of its names, and a web page's own name is rejected. */
+async function checkHostNames(stack: Stack): Promise<void> {
+  const status = async (host: string) => {
+    const options = { agent: false, headers: { host } };
+    const url = `http://${stack.address('GATEWAY1_PORT')}/api/keys/probe`;
+    return (await httpGet(url, options as object)).status;
+  };
+  for (const host of ['conclave', 'gateway1', `${stack.project.name}-gateway1-1`])
+    assert.equal(await status(`${host}:2379`), 200, host);
+  assert.equal(await status('page.example:2379'), 421);
+}
+
+/** The stack keeps its compaction and its discovery token. No server restarts until all would start. */
 async function upgrade(stack: Stack, { upgradeImage }: Flags): Promise<void> {
   const { directory, project } = stack;
   for (const file of ['docker-compose.yml', 'deploy']) {
@@ -59,13 +75,32 @@ async function upgrade(stack: Stack, { upgradeImage }: Flags): Promise<void> {
   }
   stack.set('CONCLAVE_IMAGE', await imageOf(upgradeImage, ROOT, `${project.name}:current`));
   stack.set('CONCLAVE_NAME', 'ignored');
-  const output = await stack.shell('sh deploy/rolling-update.sh');
-  for (const warning of ['change-me', 'CONCLAVE_NAME in .env has no effect']) {
-    assert.ok(output.includes(warning), `no warning "${warning}" in ${output}`);
+  const refuses = async (message: RegExp): Promise<void> => {
+    const servers = () =>
+      project.compose('ps', '--quiet', ...NODES, 'gateway1', 'gateway2', 'discovery');
+    const before = await servers();
+    await assert.rejects(stack.shell('sh deploy/rolling-update.sh'), message);
+    assert.equal(await servers(), before, 'a server was replaced');
+  };
+  await refuses(/change-me.*stack.sh secure-feed/);
+  await stack.checkFeed('change-me');
+  assert.match(await stack.conclavectl('doctor'), /default-feed-token/);
+  await stack.shell('sh deploy/stack.sh secure-feed');
+  await assert.rejects(stack.lastChange('change-me', 'probe'), /Authorization Violation/i);
+  for (const [name, value, message] of REFUSED_SETTINGS) {
+    stack.set(name, value);
+    await refuses(message);
+    stack.set(name, '');
   }
-  assert.equal(await natsToken(stack), 'change-me');
+  const output = await stack.shell('sh deploy/rolling-update.sh');
+  assert.match(output, /CONCLAVE_NAME in .env has no effect/);
+  const token = await httpGet(
+    `http://${stack.address('DISCOVERY_PORT')}/v1/clusters/conclave-compose`,
+  );
+  assert.equal(token.status, 200);
+  await checkHostNames(stack);
   const report = await stack.conclavectl('doctor');
-  assert.match(report, /default-feed-token/);
+  assert.doesNotMatch(report, /default-feed-token/);
   assert.doesNotMatch(output, /never compacted/);
   assert.doesNotMatch(report, /no-compaction/);
 }

@@ -51,6 +51,35 @@ test.each([
   });
 });
 
+const DOCKER_WITH_REFUSAL = `#!/bin/sh
+case "$*" in
+  *'config --services') printf '%s\\n' discovery node1 node2 node3 gateway1 ;;
+  *'{{.Health}}'*) printf '%s healthy id\\n' node1 node2 node3 ;;
+  *--help) echo "\${HELP:---dry-run}" ;;
+  *"DRY_RUN=true $REFUSING") echo "$OUTPUT"; exit 1 ;;
+esac`;
+
+test.each([
+  { REFUSING: 'node3', OUTPUT: 'plan: refuse' },
+  { REFUSING: 'gateway1', OUTPUT: 'invalid value' },
+])('rolling-update.sh restarts nothing if $REFUSING would not start', (variables) => {
+  expect(runScript(DOCKER_WITH_REFUSAL, ['rolling-update.sh'], variables)).toMatchObject({
+    status: 1,
+    stdout: 'checking the new image and settings\n',
+    stderr: expect.stringContaining(variables.OUTPUT),
+  });
+});
+
+test.each([
+  ['a member would wait', { REFUSING: 'node3', OUTPUT: 'plan: wait' }],
+  ['the image is the previous release', { REFUSING: 'gateway1', HELP: '--name' }],
+])('rolling-update.sh continues if %s', (_, variables) => {
+  expect(runScript(DOCKER_WITH_REFUSAL, ['rolling-update.sh'], variables)).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining('updating gateway1'),
+  });
+});
+
 test.each([true, false])(
   'the member runs, and is healthy only if init-access succeeds (%s)',
   (succeeds) => {

@@ -2,7 +2,7 @@
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { mountSource } from '@conclave/process';
+import { mountSource, withStackToken } from '@conclave/process';
 import { composeEnvironment as gatewayEnvironment } from '../../../../gateway/src/compose-environment.js';
 import { composeEnvironment } from '../../../../node/src/compose-environment.js';
 import { beginStage } from './stack-certs.js';
@@ -75,7 +75,7 @@ test.each([
   ["a new stack with an existing member's volume", 'data/member'],
 ])('%s keeps its history, also on a replaced member, and warns', (_name, existing) => {
   fs.mkdirSync(at(existing));
-  setUp();
+  setUp({}, true);
   expect(retention()).toBeUndefined();
   fs.rmSync(at('data'), { recursive: true });
   fs.mkdirSync(at('data'));
@@ -90,30 +90,106 @@ test.each([
   ['an existing stack', {}, undefined],
 ])('the gateways of %s with %j advertise %j', (kind, variables, expected) => {
   if (kind === 'an existing stack') fs.mkdirSync(at('discovery', 'old'));
-  setUp();
+  setUp({}, true);
   setUp();
   const env = { STACK_DEFAULTS_DIR: at('gateway'), STACK_GATEWAY_URLS: 'auto', ...variables };
   expect(gatewayEnvironment(env)['CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS']).toBe(expected);
 });
 
-test('a new secure stack generates its secrets once, and requires TLS for the feed', () => {
-  expect(setUp(SECURE)).toBe('');
+test.each([
+  ['plain', {}, undefined],
+  ['secure', SECURE, '/certs/ca.crt'],
+])('a new %s stack generates its secrets once', (_name, variables, feedCa) => {
+  expect(setUp(variables)).toBe('');
   const secrets = [read('nats-token'), read('grafana-password')];
   expect(secrets.join()).toMatch(/^(\w{48}),(?!\1)\w{48}$/);
-  setUp(SECURE);
+  setUp(variables);
   expect([read('nats-token'), read('grafana-password')]).toEqual(secrets);
-  expect(startMember()).toMatchObject({ CONCLAVE_FEED_NATS_CA_FILE: '/certs/ca.crt' });
-  setUp(SECURE, true);
+  expect(startMember()['CONCLAVE_FEED_NATS_CA_FILE']).toBe(feedCa);
+  setUp(variables, true);
   expect(secrets).not.toContain(read('nats-token'));
 });
 
-test('a stack that turns on TLS keeps the documented token until it is replaced', () => {
-  setUp();
-  expect(setUp(SECURE)).toContain('NATS accepts the token change-me');
+test('a stack with the token change-me is not changed until that token is replaced', () => {
+  const names = ['grafana-password', 'nats-token'];
+  for (const name of names) fs.writeFileSync(at('stack', name), 'change-me\n');
+  expect(() => setUp(SECURE)).toThrow('run: sh deploy/stack.sh secure-feed');
+  expect(fs.readdirSync(at('stack')).sort()).toEqual(names);
   expect(read('nats-token')).toBe('change-me');
+  setUp({}, true);
+  setUp();
+  expect(names.map(read).join()).toMatch(/^\w{48},\w{48}$/);
+});
+
+test('a stack that turns on TLS keeps its feed until the operator secures it', () => {
+  setUp();
+  const token = read('nats-token');
+  expect(setUp(SECURE)).toContain('NATS does not use TLS');
+  expect(read('nats-token')).toBe(token);
   expect(startMember()).not.toHaveProperty('CONCLAVE_FEED_NATS_CA_FILE');
   expect(setUp(SECURE, true)).toBe('');
-  expect(read('nats-token')).toMatch(/^\w{48}$/);
+});
+
+/** Returns the tokens of a member, a gateway and the discovery service. */
+function discoveryTokens(token = 'conclave-compose'): string {
+  const url = `http://discovery:8087/${token}`;
+  const STACK_TOKEN_FILE = at('gateway', 'discovery-token');
+  const member = startMember({
+    STACK_TOKEN_FILE: at('stack', 'discovery-token'),
+    CONCLAVE_DISCOVERY: url,
+  });
+  const gateway = gatewayEnvironment({ STACK_TOKEN_FILE, CONCLAVE_GATEWAY_DISCOVERY: url });
+  const service = withStackToken({
+    STACK_TOKEN_FILE,
+    CONCLAVE_DISCOVERY_INITIAL_TOKENS: `${token}=3`,
+  });
+  return [
+    member['CONCLAVE_DISCOVERY']?.split('/').at(-1),
+    gateway['CONCLAVE_GATEWAY_DISCOVERY']?.split('/').at(-1),
+    service['CONCLAVE_DISCOVERY_INITIAL_TOKENS']?.replace(/=3$/, ''),
+  ].join();
+}
+
+test("the servers of a new stack share a generated discovery token, or the operator's", () => {
+  const variables = { STACK_TOKEN_FILE: '/gateway-defaults/discovery-token' };
+  setUp(variables);
+  const tokens = discoveryTokens();
+  expect(tokens).toMatch(/^(\w{48}),\1,\1$/);
+  for (const volume of ['stack', 'gateway']) {
+    fs.rmSync(at(volume, 'discovery-token'));
+    setUp(variables);
+    expect(discoveryTokens()).toBe(tokens);
+  }
+  expect(discoveryTokens('own')).toBe('own,own,own');
+});
+
+test('an existing stack keeps its discovery token', () => {
+  setUp();
+  setUp({ STACK_TOKEN_FILE: '/gateway-defaults/discovery-token' });
+  expect(discoveryTokens()).toBe('conclave-compose,conclave-compose,conclave-compose');
+});
+
+test.each([
+  [{ STACK_PUBLISH_ADDRESS: '127.0.0.2' }, false],
+  [{ STACK_PUBLISH_ADDRESS: '[::1]' }, false],
+  [{ STACK_PUBLISH_ADDRESS: '[::]' }, true],
+  [{ CONCLAVE_RESTORE_FROM: '' }, true],
+  [{ IS_SECURE: 'optional' }, true],
+  [{ PUBLISH_WITHOUT_AUTH: 'false' }, true],
+  [{ PUBLISH_WITHOUT_AUTH: 'true' }, false],
+  [{ CONCLAVE_ROOT_PASSWORD_FILE: '/password' }, false],
+  [SECURE, false],
+])('with %j, a new stack refuses to publish its ports: %s', (variables, refuses) => {
+  const start = () => setUp({ STACK_PUBLISH_ADDRESS: '0.0.0.0', ...variables });
+  if (refuses) expect(start).toThrow('set PUBLISH_WITHOUT_AUTH=true');
+  else expect(start).not.toThrow();
+});
+
+test('only the profile five-members raises the limit of the token', () => {
+  setUp();
+  const limit = (COMPOSE_PROFILES: string) => startMember({ COMPOSE_PROFILES })['CONCLAVE_GROW_TO'];
+  expect(limit('observe')).toBeUndefined();
+  expect(limit('observe,five-members')).toBe('5');
 });
 
 test('a stack that requires TLS does not start without it, but can abandon the transition', () => {
@@ -187,7 +263,7 @@ test('a stage of a CA rotation waits until the previous one has been deployed', 
   await expect(run('issue')).rejects.toThrow('rotate-ca trust');
 });
 
-test("a member ignores the discovery service's variable in .env, but not its own", () => {
+test('a member ignores the variable that `compose init` of release 0.7.0 wrote, but not its own', () => {
   setUp({});
   const env = startMember({ CONCLAVE_DISCOVERY_FIXED_SIZE: 'true', CONCLAVE_DISCOVERY_SRV: 'a' });
   expect(Object.keys(env).filter((name) => name.includes('DISCOVERY'))).toEqual([

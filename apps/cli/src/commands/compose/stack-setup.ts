@@ -2,28 +2,31 @@
  * `compose setup-stack`, which runs before every start of docker-compose.yml. It maintains these files in the
  * `stack` volume:
  *
- *     nats-token, grafana-password   The secrets in use: the operator's, the generated ones or `change-me`.
- *     generated/                     The secrets that were generated for a secure stack.
+ *     nats-token, grafana-password   The secrets in use: the operator's or the generated ones.
+ *     discovery-token                The generated discovery token.
+ *     generated/                     The secrets that apply unless the operator provides others.
  *     tls                            The stack has run with secure.yml, and without allow-plaintext.yml.
  *     nats-tls                       NATS requires TLS.
  *     compacts                       The stack was created with automatic compaction.
  *
- * Only a new stack gets generated secrets, `nats-tls` or `compacts` by default. One that has data but lacks
- * these files keeps its clients and its history.
+ * Only a new stack gets a generated NATS token, `discovery-token`, `nats-tls` or `compacts` by default. One
+ * that has data but lacks these files keeps its clients and its history.
  */
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
+import { publicationRefusal } from '@conclave/process';
 import { makeDirectoryDurablySync } from '@conclave/storage/files';
 import type { Environment } from '../../shared/command.js';
 import { failureText } from '../../shared/subcommand/errors.js';
 import { SERVER_UID, newSecret, readSecret, writeFor } from './files.js';
 
-const DEFAULT_SECRET = 'change-me';
+/** The contents of the files in deploy/secrets. It is never installed. */
+const PLACEHOLDER = 'change-me';
 const PROJECT_RECORD = '.conclave-project';
 
 export interface StackPaths {
   readonly stack: string;
-  /** A volume for the gateways, which must not read `stack`. A new stack gets the file `advertises` there. */
+  /** A volume for the gateways and the discovery service, which must not read `stack`. */
   readonly gatewayDefaults: string;
   readonly discoveryData: string;
   readonly secrets: string;
@@ -44,48 +47,67 @@ export function setUpStack(paths: StackPaths, env: Environment, securesFeed: boo
     if (process.getuid?.() === 0) fs.chownSync(directory, SERVER_UID, SERVER_UID);
     write(join('generated', name), newSecret());
   };
-  const install = (name: string, given: string, mode: number): string => {
-    const isGenerated = given === DEFAULT_SECRET && has(join('generated', name));
-    const secret = isGenerated ? readSecret(join(paths.stack, 'generated', name)) : given;
+  const install = (name: string, given: string, mode: number): void => {
+    if (given === PLACEHOLDER && !has(join('generated', name))) generate(name);
+    const secret = given === PLACEHOLDER ? readSecret(join(paths.stack, 'generated', name)) : given;
     write(name, `${secret}\n`, mode);
-    return secret;
   };
 
   const token = readSecret(join(paths.secrets, 'nats-token'));
   const password = readSecret(join(paths.secrets, 'grafana-password'));
   const warnings = checkProjectName(paths, env['PROJECT_NAME'] ?? '');
   const hasTls = Boolean(env['IS_SECURE']);
+  const isNew = !has('nats-token') && fs.readdirSync(paths.discoveryData).length === 0;
+  const secureFeed = 'run: sh deploy/stack.sh secure-feed';
   if (has('tls') && !hasTls) {
     throw new Error(
       'this stack uses TLS; set COMPOSE_FILE=docker-compose.yml:deploy/secure.yml in .env, and start it again',
     );
   }
-  if (env['IS_SECURE'] === 'true') write('tls');
-  const isNew = !has('nats-token') && fs.readdirSync(paths.discoveryData).length === 0;
-  if (isNew) write('compacts');
-  if (isNew && fs.existsSync(paths.gatewayDefaults)) {
-    writeFor(SERVER_UID, join(paths.gatewayDefaults, 'advertises'), '');
+  // A new token would cut off the feed's consumers, so the operator chooses the time.
+  if (!isNew && !securesFeed && token === PLACEHOLDER && !has('generated/nats-token')) {
+    throw new Error(
+      `NATS would accept the publicly known token change-me, which reads every key; to replace it and print the new token for the feed's consumers, ${secureFeed}`,
+    );
   }
-  if (isNew && hasTls) generate('grafana-password');
+  if (isNew) refuseOpenPublication(env);
+  if (env['IS_SECURE'] === 'true') write('tls');
+  if (isNew) write('compacts');
+  // The servers of a Compose file without this variable would not all use the generated token.
+  if (isNew && env['STACK_TOKEN_FILE']) write('discovery-token', `${newSecret()}\n`);
+  shareWithGateways(paths, isNew);
   // The consumers of a stack with its own token may not have the CA.
-  if (securesFeed || (isNew && hasTls && token === DEFAULT_SECRET)) {
+  if (securesFeed || (isNew && token === PLACEHOLDER)) {
     generate('nats-token');
     if (hasTls) write('nats-tls');
   }
-  if (securesFeed && token !== DEFAULT_SECRET) {
+  if (securesFeed && token !== PLACEHOLDER) {
     warnings.push('the token is from NATS_TOKEN_FILE; to replace it, change that file');
   }
   // Grafana runs as another user. The NATS token comes last, because it shows that the stack is set up.
   install('grafana-password', password, 0o644);
-  const secureFeed = 'run: sh deploy/stack.sh secure-feed';
-  if (install('nats-token', token, 0o600) === DEFAULT_SECRET) {
-    warnings.push(
-      `NATS accepts the token change-me, which reads every key; to replace it, ${secureFeed}`,
-    );
-  } else if (hasTls && !has('nats-tls')) {
+  install('nats-token', token, 0o600);
+  if (hasTls && !has('nats-tls'))
     warnings.push(`NATS does not use TLS; to require it, ${secureFeed}`);
-  }
   return [...warnings, ...checkCompaction(env, has('compacts')), ...checkVariables(paths, env)];
+}
+
+/** Reports at once what the gateways of a new stack would refuse when its members have started. */
+function refuseOpenPublication(env: Environment): void {
+  const refusal = publicationRefusal(env);
+  const mayBeClosed =
+    env['IS_SECURE'] === 'true' ||
+    Object.keys(env).some((name) => /_(ROOT_PASSWORD_FILE|RESTORE_FROM)$/.test(name) && env[name]);
+  if (refusal !== null && !mayBeClosed) throw new Error(refusal);
+}
+
+function shareWithGateways({ stack, gatewayDefaults }: StackPaths, isNew: boolean): void {
+  if (!fs.existsSync(gatewayDefaults)) return;
+  if (isNew) writeFor(SERVER_UID, join(gatewayDefaults, 'advertises'), '');
+  const [token, copy] = [join(stack, 'discovery-token'), join(gatewayDefaults, 'discovery-token')];
+  // Either volume restores the other's token, so that all servers use the same one.
+  const [from, to] = fs.existsSync(token) ? [token, copy] : [copy, token];
+  if (fs.existsSync(from)) writeFor(SERVER_UID, to, fs.readFileSync(from));
 }
 
 /**

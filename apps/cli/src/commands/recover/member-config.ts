@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { hostname } from 'node:os';
 import * as path from 'node:path';
 import { type NodeConfig, loadNodeConfig } from '@conclave/node';
+import { withStackToken } from '@conclave/process';
 import { findPreviousData } from '@conclave/storage';
 import type { Environment } from '../../shared/command.js';
 import { UsageError } from '../../shared/subcommand/errors.js';
@@ -42,7 +43,7 @@ export function readMemberConfig(
   if (args !== null) return parse(COMMAND_LINE_SOURCE, args, environment);
   if (listed !== undefined) return parse("the pod's configuration", listed, environment);
   if (Object.entries(environment).some(([name, value]) => value && MEMBER_VARIABLE.test(name))) {
-    return parse('the environment', [], environment);
+    return parse('the environment', [], withStackToken(environment));
   }
   const installed = selectInstalledMember(environment['CONCLAVECTL_DEPLOYMENT'], files);
   if (installed === null) {

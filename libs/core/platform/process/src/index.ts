@@ -73,6 +73,8 @@ export {
   readLogConfig,
   withLogFormat,
 } from './config/log-flags.js';
+export { publicationRefusal } from './config/stack-publication.js';
+export { withStackToken } from './config/stack-token.js';
 export { CHECK_SETTINGS_VARIABLE, type ProcessLifecycle, earlyLogger } from './lifecycle.js';
 export { enableNativeCrc32c } from './native-crc32c.js';
 export { hardLimits } from './memory/hard-limits.js';
