@@ -1,6 +1,6 @@
 /** The entry point of `conclave-node`. */
 import { existsSync, writeSync } from 'node:fs';
-import type { Tracer } from '@conclave/base';
+import { type Tracer, hideSecrets } from '@conclave/base';
 import {
   type ProcessLifecycle,
   applyMemoryBudget,
@@ -60,7 +60,7 @@ async function dryRun(
     startContext(config, lifecycle.telemetry, hooks),
     STARTUP_FEATURES,
   );
-  writeSync(1, `${describePlan(plan)}\n`);
+  writeSync(1, `${hideSecrets(describePlan(plan))}\n`);
   lifecycle.scheduleExit(isUsable ? 0 : 1, 0);
   return new Promise(() => undefined);
 }

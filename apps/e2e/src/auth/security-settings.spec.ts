@@ -388,7 +388,7 @@ test.each([{}, { 'auto-join': 'true' }])(
     };
     const ignored = { CONCLAVE_ROOT_PASSWORD: 'secret' };
 
-    for (const args of [[]]) {
+    for (const args of [['--dry-run'], []]) {
       const { process } = restart(args, ignored);
       expect(await process.ended).toMatchObject({ code: 1 });
       expect(process.output).toMatch(/authentication is off: .*set CONCLAVE_ROOT_PASSWORD_FILE/);
@@ -397,6 +397,9 @@ test.each([{}, { 'auto-join': 'true' }])(
 
     const advised = restart([], { CONCLAVE_ROOT_PASSWORD_FILE: file('secret') });
     await serving(advised);
+    expect(
+      await restart(['--dry-run', '--peer-network-trusted'], ignored).process.ended,
+    ).toMatchObject({ code: 0 });
     await advised.process.stop();
     await serving(restart([], ignored));
   },

@@ -103,8 +103,7 @@ describe('authentication', () => {
       tls: new Tls(NO_TLS_FILES),
     });
     secure.use([member.url]);
-    await expect(secure.client()).rejects.toThrow(LoginError);
-    secure.close();
+    await expect(secure.client().finally(() => secure.close())).rejects.toThrow(LoginError);
     expect(member.received).toEqual([]);
   });
 

@@ -104,7 +104,7 @@ test("accepts the variables of clients, scripts and Kubernetes' Services on an o
     'ETCD',
     'ETCD_CLIENT',
     'ETCD_PEER',
-    'ETCD_CLIENT_CERT',
+    'ETCD_CERT_FILE',
     'ETCD_AUTH_TOKEN',
     'CONCLAVE_GATEWAY',
   ];

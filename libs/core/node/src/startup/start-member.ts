@@ -47,6 +47,8 @@ export function planStart(
   return withStartup(context, features, true, async (startup) => {
     const plan = await asPromise<Plan>((done) => startup.plan(done));
     const hasAuth = startup.isAuthEnabled || enablesAuth(config);
+    if (plan.type === 'continue' && !hasAuth && config.authenticationRefusal !== null)
+      throw new Error(`authentication is off: ${config.authenticationRefusal}`);
     const refusesServers = hasAuth && !acceptsOwnProof(config, peerTls);
     const message = 'with authentication, this member will refuse gateways and automatic joins';
     const warnings = [
