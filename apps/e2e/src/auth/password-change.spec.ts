@@ -6,8 +6,8 @@ import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { Client } from '@conclave/sdk';
 import { AuthService, KvService } from '@conclave/wire';
 import { RawClient } from '../testing/clients/raw-client.js';
-import { TestCluster } from '../testing/cluster/cluster.js';
-import { until } from '../testing/process.js';
+import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
+import { TestProcess, until } from '../testing/process.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-password-'));
 const secret = join(directory, 'secret');
@@ -95,4 +95,25 @@ test.each([
   for (const { response } of polls) expect([401, 503]).toContain((await response).status);
   for (const url of urls)
     expect((await fetch(`${url}/api/keys/k`, { headers: BASIC })).status).toBe(401);
+});
+
+test('etcdctl resumes its watch if its password is still valid', async () => {
+  writeFileSync(secret, 'same');
+  const flags = [`--root-password-file=${secret}`, '--bcrypt-cost=4'];
+  cluster = await TestCluster.start({ members: 1, gateways: 1, flags });
+  const urls = [...cluster.members, ...cluster.gateways].map(({ clientUrl }) => clientUrl);
+  const login = '--user=root:same';
+  const asRoot = (line: string, input = '') =>
+    etcdctl(urls[0]!, [login, ...line.split(' ')], input);
+  await asRoot('put k first');
+  const watches = urls.map((url) => {
+    const args = [`--endpoints=${url}`, login, '--dial-timeout=10s', 'watch', 'k', '--rev=1'];
+    return new TestProcess('etcdctl', args, { ETCDCTL_API: '3' });
+  });
+  clients.push(...watches.map((watch) => ({ close: () => watch.stop() })));
+  await until('both watch', () => watches.every(({ output }) => output.includes('first')));
+  // The new hash has another salt, so it counts as a change.
+  expect(await asRoot('user passwd root --interactive=false', 'same\n')).toMatchObject({ code: 0 });
+  await asRoot('put k second');
+  await until('both resume', () => watches.every(({ output }) => output.includes('second')));
 });

@@ -180,11 +180,14 @@ test('reports a compaction once if a watcher resumes below the compacted revisio
   expect(client.end).toBeNull();
 });
 
-test('ends the stream instead of cancelling watchers if the token has expired at a failover', () => {
+test.each([
+  'Unauthenticated desc = etcdserver: invalid auth token',
+  'InvalidArgument desc = etcdserver: revision of auth store is old',
+])('ends the stream instead of cancelling watchers if a failover meets %s', (reason) => {
   const { clock, model, cluster, client, observer } = setUp();
   create(client);
   clock.run(100);
-  model.rejection = 'rpc error: code = Unauthenticated desc = etcdserver: invalid auth token';
+  model.rejection = `rpc error: code = ${reason}`;
   cutServing(cluster);
   clock.run(300);
   expect([client.end?.code, observer.canceled.size]).toEqual([Status.UNAVAILABLE, 0]);

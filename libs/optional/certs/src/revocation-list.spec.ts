@@ -22,6 +22,8 @@ test('the library reads the entries, and accepts the signature', async () => {
   expect(await readRevocationList(pem)).toEqual(entries);
   const { X509Certificate, X509Crl } = await loadX509();
   const list = new X509Crl(pem);
+  // Without the leading zero, servers would read a negative number.
+  expect(Buffer.from(list.rawData).toString('hex')).toContain('020300ff00');
   expect(list.entries.map(({ revocationDate }) => revocationDate)).toEqual(
     entries.map((one) => one.since),
   );
