@@ -9,7 +9,9 @@ const FILES: Readonly<Record<string, string>> = { secret: '\ufeffpass word\r\n',
 function parse(text: string): ReturnType<typeof parseDeclaration> {
   return parseDeclaration(encodeUtf8(text), (name) => {
     if (FILES[name] === undefined)
-      throw new Error(`ENOENT: no such file or directory, open '${name}'`);
+      throw Object.assign(new Error(`ENOENT: no such file or directory, open '${name}'`), {
+        code: 'ENOENT',
+      });
     return encodeUtf8(FILES[name]);
   });
 }
@@ -84,7 +86,7 @@ test('all errors are reported at once, each with its path', () => {
     'roles.a.permissions[1]: rangeEnd must be greater than key',
     expect.stringMatching(/^users\.ann: unknown field "password"; .*passwordFile/),
     'users.ann.roles: must be a list',
-    'users.bob.passwordFile: cannot open missing: no such file or directory; check the path',
+    'users.bob.passwordFile: no such file; give the path of a file that contains the password',
     'users.cat.passwordFile: the password in empty must have 1 to 72 bytes, got 0',
     'quotas.a/.bytes: must be a size such as 512MiB, got "lots"',
     'quotas.a/.keys: must be a positive integer, got "0"',
@@ -194,3 +196,14 @@ test('an exported state is read as the same state', () => {
   };
   expect(parse(formatDeclaration(state))).toEqual(state);
 });
+
+test.each([
+  'password:hunter2',
+  'hunter2',
+  'passwordFile: hunter2',
+  'password: *hunter2',
+  'password: !hunter2 x',
+  'password: "\\Uhunter2"',
+])('the error for a user with %j omits the password', (field) =>
+  expect(parse(`users: { ann: { ${field} } }`)).toEqual([expect.not.stringContaining('hunter2')]),
+);

@@ -186,7 +186,14 @@ class Reader {
         `the password in ${file} must have 1 to ${PASSWORD_BYTES_MAX} bytes, got ${length}`,
       );
     } catch (error) {
-      return this.#fail(at, describeFileError(error));
+      // The value may be the password itself.
+      const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
+      return this.#fail(
+        at,
+        isMissing
+          ? 'no such file; give the path of a file that contains the password'
+          : describeFileError(error),
+      );
     }
   }
 
@@ -226,7 +233,10 @@ class Reader {
       const meant = nearest(String(given), names);
       const advice =
         meant === null ? `the fields are ${names.join(', ')}` : `did you mean ${meant}?`;
-      this.#fail(at, `unknown field "${escapeText(String(given))}"; ${advice}`);
+      // Any other text may be a password, as in `{ password:secret }`.
+      const shown = meant !== null || given === 'password';
+      const field = shown && /^[A-Za-z_-]+$/.test(String(given)) ? ` "${String(given)}"` : '';
+      this.#fail(at, `unknown field${field}; ${advice}`);
       return false;
     });
     return Object.fromEntries(known) as Partial<Record<Name, unknown>>;

@@ -5,7 +5,7 @@
  * A mapping becomes a `Map`. Every scalar is text or bytes, so that `1.10` stays `1.10`, with two exceptions:
  * a value that is left blank is `null`, and a value that is written as `null` or `~` is `undefined`.
  */
-import { escapeText } from '@conclave/base';
+import { describeYamlError, escapeText } from '@conclave/base';
 import {
   type CST,
   Composer,
@@ -42,7 +42,7 @@ export function readYaml(text: string): unknown {
     Error.stackTraceLimit = stackTraceLimit;
   }
   const [problem] = [...(document?.errors ?? []), ...(document?.warnings ?? [])];
-  if (problem !== undefined) throw errorAt(lines, problem.pos[0], problem.message);
+  if (problem !== undefined) throw errorAt(lines, problem.pos[0], describeYamlError(problem.code));
   if (second !== undefined)
     throw new Error('the file must contain one YAML document; remove the --- between its sections');
   return new NodeConverter(lines).value(document?.contents ?? null);
@@ -99,7 +99,7 @@ class NodeConverter {
     if (isAlias(node)) {
       const { value, size } =
         this.#anchors.get(node.source) ??
-        this.#fail(node, `the anchor &${node.source} must come before this alias`);
+        this.#fail(node, 'an anchor must come before its alias; quote a value that starts with *');
       this.#size += size;
       return value;
     }
