@@ -110,6 +110,7 @@ test('members that spell the URL differently bootstrap one cluster, and restore 
     const url = spellings[members.indexOf(member)] ?? '';
     const flags = [
       '--auto-join',
+      '--grow-to=3',
       '--discovery',
       url,
       '--backup-url',

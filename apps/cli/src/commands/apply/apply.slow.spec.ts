@@ -249,7 +249,9 @@ function withAnn(roles: Model['roles'], password = 'old', held = Object.keys(rol
 
 /** Expects that ann can read and write the key b after every write of `action`, and that her watch survives. */
 function expectUndisturbed(action: () => Promise<unknown>): Promise<void> {
-  return store.asUser('ann', 'old', async (client) => {
+  // A new password ends the stream, which the client then resumes.
+  const password = (): string => store.passwordOf('ann') ?? '';
+  return store.asUser('ann', password, async (client) => {
     const watch = client.watch('b');
     await watch.started;
     afterWrite = () =>

@@ -154,10 +154,11 @@ export class TestStore {
 
   async asUser<T>(
     name: string,
-    password: string | null,
+    password: string | (() => string) | null,
     use: (client: Client) => Promise<T>,
   ): Promise<T> {
-    const user = password === null ? null : { name, password };
+    const current = typeof password === 'string' ? () => password : password;
+    const user = current && (() => ({ name, password: current() }));
     const client = new Client({
       endpoints: [this.url],
       dial: (url) => new GrpcChannel(url, {}),
