@@ -5,7 +5,9 @@
  */
 import * as assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
 import * as fs from 'node:fs';
+import { type IncomingMessage, get } from 'node:http';
 import * as path from 'node:path';
 import { Random } from '@conclave/base';
 import { freePorts } from '@conclave/testkit/ports';
@@ -58,9 +60,9 @@ async function startPreviousRelease(stack: Stack, { image, from }: Flags): Promi
 /** Services reach a gateway by each of its names, and a web page's own name is rejected. */
 async function checkHostNames(stack: Stack): Promise<void> {
   const status = async (host: string) => {
-    const options = { agent: false, headers: { host } };
     const url = `http://${stack.address('GATEWAY1_PORT')}/api/keys/probe`;
-    return (await httpGet(url, options as object)).status;
+    const [response] = await once(get(url, { agent: false, headers: { host } }), 'response');
+    return (response as IncomingMessage).resume().statusCode;
   };
   for (const host of ['conclave', 'gateway1', `${stack.project.name}-gateway1-1`])
     assert.equal(await status(`${host}:2379`), 200, host);
