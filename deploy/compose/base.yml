@@ -37,6 +37,8 @@ x-otel: &otel
 x-served: &served
   <<: *otel
   HEALTH_URL: http://127.0.0.1:2381/health
+  # All servers receive .env, so gateways and the discovery service accept the members' variables.
+  STACK_SHARED_ENV: 'true'
 
 # A variable without a value is passed on only if it is set.
 x-backup-access: &backup-access

@@ -57,6 +57,7 @@ x-member-environment: &member-environment
   CONCLAVE_LISTEN_PEER_URLS: https://0.0.0.0:2380
   CONCLAVE_LISTEN_METRICS_URLS: http://0.0.0.0:2381
   HEALTH_PORT: 2381
+  STACK_SHARED_ENV: 'true'
   STACK_MEMORY_FRACTION: 0.75
   CONCLAVE_CERT_FILE: &cert /secrets/own.crt
   CONCLAVE_KEY_FILE: &key /secrets/own.key
@@ -144,6 +145,7 @@ services:
       CONCLAVE_GATEWAY_LISTEN_CLIENT_URLS: https://0.0.0.0:2379
       CONCLAVE_GATEWAY_LISTEN_METRICS_URLS: http://0.0.0.0:2383
       HEALTH_PORT: 2383
+      STACK_SHARED_ENV: 'true'
       STACK_MEMORY_FRACTION: 0.25
       CONCLAVE_GATEWAY_CERT_FILE: *cert
       CONCLAVE_GATEWAY_KEY_FILE: *key
@@ -172,6 +174,7 @@ services:
       CONCLAVE_DISCOVERY_LISTEN_CLIENT_URLS: https://0.0.0.0:8087
       CONCLAVE_DISCOVERY_LISTEN_METRICS_URLS: http://127.0.0.1:2384
       HEALTH_PORT: 2384
+      STACK_SHARED_ENV: 'true'
       CONCLAVE_DISCOVERY_CERT_FILE: *cert
       CONCLAVE_DISCOVERY_KEY_FILE: *key
     volumes: ['discovery-data:/data', 'discovery-secrets:/secrets:ro']

@@ -86,9 +86,13 @@ test.each(DISCOVERY_FLAGS.filter((flag) => flag.security))(
     const variable = name.toUpperCase().replaceAll('-', '_');
     const own = `CONCLAVE_DISCOVERY_${variable}`;
     for (const wrong of [`CONCLAVE_${variable}`, `ETCD_${variable}`, `${own}S`]) {
-      expect(() => config([], { [wrong]: 'true' })).toThrow(`set ${own} `);
+      expect(() => config([], { [wrong]: 'true', HEALTH_URL: 'http://d/health' })).toThrow(
+        `set ${own} `,
+      );
     }
-    expect(loadConfig([], { [`CONCLAVE_${variable}`]: 'true', HEALTH_PORT: '1' }).type).toBe('run');
+    expect(
+      loadConfig([], { [`CONCLAVE_${variable}`]: 'true', STACK_SHARED_ENV: 'true' }).type,
+    ).toBe('run');
   },
 );
 

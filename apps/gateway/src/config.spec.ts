@@ -115,7 +115,7 @@ test.each([
     '--discovery and --discovery-token are mutually exclusive',
   ],
   [['--discovery', 'http://d:1/'], 'does not include a token'],
-  [['--discovery', 'x'], '--discovery: x is not a valid http or https URL'],
+  [['--discovery', 'x'], '--discovery: URL 1 is not a valid http or https URL'],
   [['--discovery-token', 't'], 'both --discovery-token and --discovery-endpoints must be set'],
 ])('rejects %j', (args, text) => {
   const loaded = loadConfig(args, {});
@@ -211,10 +211,22 @@ test('a setting that only members have is refused under the prefix of the gatewa
   );
 });
 
-test.each(['HEALTH_URL', 'HEALTH_PORT'])(
-  "with %s, as in Compose, the members' variables are theirs unless they restrict clients",
+const HEALTH_URL = 'http://127.0.0.1:2381/health';
+const NO_BACKUP = { AWS_SECRET_ACCESS_KEY: '', AWS_SESSION_TOKEN: '' };
+
+test.each([{ HEALTH_URL }, NO_BACKUP])("%j does not excuse a member's variable", (env) => {
+  expect(refusal({ ...env, CONCLAVE_TLS_MIN_VERSION: 'TLS1.3' })).toContain("a member's variable");
+});
+
+test.each([
+  { STACK_SHARED_ENV: 'true' },
+  // The files of release 0.7.0.
+  { ...NO_BACKUP, HEALTH_URL },
+  { ...NO_BACKUP, HEALTH_PORT: '2383' },
+])(
+  "with %j, as in Compose, the members' variables are theirs unless they restrict clients",
   (marker) => {
-    const env = { [marker]: '1', CONCLAVE_TLS_MIN_VERSION: 'TLS1.3', ETCD_ACCESS_LOG_OUTPUT: 'a' };
+    const env = { ...marker, CONCLAVE_TLS_MIN_VERSION: 'TLS1.3', ETCD_ACCESS_LOG_OUTPUT: 'a' };
     expect(refusal(env)).toBe('starts');
     expect(refusal({ ...env, CONCLAVE_CLIENT_CERT_ALLOWED_HOSTNAME: 'a' })).toContain(
       "a member's variable",

@@ -99,9 +99,8 @@ function memberVariables(
   settings: Settings,
   env: Environment,
 ): IgnoredSetting[] {
-  // Conclave's Compose files set one of these, and pass the same `.env` to every server. The members' other
-  // variables are meant for them, but a gateway must not admit the clients that they reject.
-  const isShared = env['HEALTH_URL'] !== undefined || env['HEALTH_PORT'] !== undefined;
+  // A shared variable is meant for the members, but a gateway must not admit the clients that they reject.
+  const isShared = sharesEnvironment(env);
   const isRelay = flags.some((flag) => flag.name === 'endpoints');
   return prefixedVariables(env, ['CONCLAVE_', 'ETCD_'], flags)
     .filter(({ name }) => flags.some((flag) => flag.name === name) && !settings.has(name))
@@ -113,4 +112,12 @@ function memberVariables(
         `${variable} is a member's variable, and would not protect ${program}; set ` +
         `${variableName(prefix, name)} to the value for this server, or remove the variable`,
     }));
+}
+
+/** Reports whether Conclave's Compose files, which pass the same `.env` to every server, started this one. */
+function sharesEnvironment(env: Environment): boolean {
+  if (env['STACK_SHARED_ENV'] === 'true') return true;
+  // The files of release 0.7.0 lack that marker. They set a health check, and clear the backup's credentials.
+  const hasCheck = env['HEALTH_URL'] === 'http://127.0.0.1:2381/health' || 'HEALTH_PORT' in env;
+  return hasCheck && env['AWS_SECRET_ACCESS_KEY'] === '' && env['AWS_SESSION_TOKEN'] === '';
 }
