@@ -21,6 +21,7 @@ export { queryOtherMembers, serveAtMember } from './forwarding/to-member.js';
 export { serveAtLessor } from './lease/lease.js';
 export { moveLeaderFromAnywhere, statusOf } from './maintenance/maintenance.js';
 export { Access, type AccessErrorCode } from './auth/access.js';
+export { unlessGatewayIsCutOff } from './auth/survey.js';
 export { tryDecode } from './forwarding/member-link.js';
 export { ServerStreamingCall } from './call/streaming-call.js';
 export { implement } from './methods.js';

@@ -2,7 +2,13 @@
  * The Import service, which a live migration uses to fill this cluster. The state machine
  * implements the steps.
  */
-import { type ApiAttachment, type ApiContext, type UnaryCall, implement } from '@conclave/api';
+import {
+  type ApiAttachment,
+  type ApiContext,
+  type UnaryCall,
+  implement,
+  unlessGatewayIsCutOff,
+} from '@conclave/api';
 import { announceAllocation } from '@conclave/base';
 import {
   ImportRequest,
@@ -22,13 +28,16 @@ function importStep(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   announceAllocation(body.length);
   const request = ImportRequest.decode(body);
   const parts = splitStep(request);
-  const { leases } = api.replica.machine;
+  const { leases, auth } = api.replica.machine;
   // A step that adds nothing may be the compaction or the revocation that frees the space.
   const adds = request.versions.length > 0 || request.leases.some(({ ID }) => !leases.exists(ID));
   if (adds && !api.space.admit(call, body.length)) return;
   // A session would treat the later parts as duplicates of the first.
-  if (parts.length === 1 || call.session !== 0n) api.write(call, RequestField.IMPORT, body);
-  else writeParts(api, call, parts);
+  const isWhole = parts.length === 1 || call.session !== 0n;
+  const write = (): void =>
+    isWhole ? api.write(call, RequestField.IMPORT, body) : writeParts(api, call, parts);
+  if (request.users?.enabled && !auth.enabled) unlessGatewayIsCutOff(api, call, write);
+  else write();
 }
 
 /** Proposes each part after the previous one is applied, and removes it from `parts`. */

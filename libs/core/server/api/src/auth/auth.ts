@@ -5,7 +5,7 @@
  * the receiving member hashes them. Reads are linearizable by default.
  */
 import { ROOT, decodePasswordHash, signJwt } from '@conclave/auth';
-import { Status, decodeUtf8, encodeBase64, encodeUtf8 } from '@conclave/base';
+import { decodeUtf8, encodeBase64, encodeUtf8 } from '@conclave/base';
 import {
   AuthDisableRequest,
   AuthEnableRequest,
@@ -36,7 +36,7 @@ import type { ProposalResult } from '@conclave/replica';
 import { type ApiContext, type UnaryMethod, bareProposal } from '../context.js';
 import type { UnaryCall } from '../call/unary-call.js';
 import { TOKEN_LETTERS } from './access.js';
-import { survey } from './survey.js';
+import { unlessGatewayIsCutOff } from './survey.js';
 import type { AuthPorts } from '../options.js';
 
 /** A bcrypt hash in base64. A password can be changed to one even if the memory is full. */
@@ -60,12 +60,7 @@ function addition<T>(field: number, codec: Codec<T>): UnaryMethod {
 
 export function authEnable(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   AuthEnableRequest.decode(body);
-  survey(api, (reports) => {
-    if (call.isFinished) return;
-    const obstacle = reports.find((one) => one.authObstacle)?.authObstacle;
-    if (obstacle === undefined) api.write(call, RequestField.AUTH_ENABLE, body);
-    else call.end(Status.FAILED_PRECONDITION, obstacle);
-  });
+  unlessGatewayIsCutOff(api, call, () => api.write(call, RequestField.AUTH_ENABLE, body));
 }
 
 export const authDisable = change(RequestField.AUTH_DISABLE, AuthDisableRequest);

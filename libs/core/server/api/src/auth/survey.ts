@@ -1,4 +1,6 @@
+import { Status } from '@conclave/base';
 import type { MemberSurvey } from '@conclave/wire';
+import type { UnaryCall } from '../call/unary-call.js';
 import type { ApiContext } from '../context.js';
 
 /** Collects the reports of this member, and of the connected ones that respond. */
@@ -13,4 +15,14 @@ export function survey(
     ids.filter((id) => id === replica.memberId || replica.isConnected(id)),
     done,
   );
+}
+
+/** Calls `enable`, or fails the call if authentication would cut off a gateway of any member. */
+export function unlessGatewayIsCutOff(api: ApiContext, call: UnaryCall, enable: () => void): void {
+  survey(api, (reports) => {
+    if (call.isFinished) return;
+    const obstacle = reports.find((one) => one.authObstacle)?.authObstacle;
+    if (obstacle === undefined) enable();
+    else call.end(Status.FAILED_PRECONDITION, obstacle);
+  });
 }
