@@ -37,7 +37,10 @@ test('members that start together create root once, and a changed file must matc
   writeFileSync(file, 'second secret');
   await member.process.stop();
   const dryRun = [...memberAddressFlags(member), ...flags, '--dry-run'];
-  expect((await runApp('node', dryRun)).stdout).toContain('will refuse to start unless');
+  expect(await runApp('node', dryRun)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('has changed'),
+  });
   cluster.startMember(member);
   await until('the member exits', () => member.process.exit !== null);
   expect(member.process.exit).toMatchObject({ code: 1 });
@@ -53,6 +56,11 @@ test('members that start together create root once, and a changed file must matc
   expect(await read(member.clientUrl, '--user=root:first secret')).toContain(
     'authentication failed',
   );
+
+  writeFileSync(file, 'third secret');
+  const again = [...passwd.slice(0, -1), '--user=root:second secret'];
+  await runApp('cli', [...again, '--endpoints', member.clientUrl], { input: 'third secret\n' });
+  expect(await runApp('node', dryRun)).toMatchObject({ code: 0 });
 });
 
 test('a gateway enforces authentication in a new cluster whose last member is absent', async () => {

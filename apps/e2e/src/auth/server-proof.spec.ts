@@ -1,9 +1,11 @@
 /** With authentication, gateways and automatic joins must prove that they are servers. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { memberHello } from '@conclave/wire';
+import { openRawLink } from '../../../../libs/core/transport/peer-links/src/testing/raw-link.js';
 import { AUTO_JOIN, PROMOTED, logged } from '../testing/cluster/auto-join.js';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { healthy, runApp, until } from '../testing/process.js';
+import { httpGet, runApp, until } from '../testing/process.js';
 
 const ROOT = ['--user', 'root:secret'];
 const FAST = '--bcrypt-cost=4';
@@ -37,7 +39,7 @@ async function restart(member: MemberSlot, ...flags: string[]): Promise<void> {
   await member.process.stop('SIGTERM');
   member.flags = flags;
   cluster.startMember(member);
-  await healthy(member, undefined, cluster.tls);
+  await logged(member, 'ready to serve client requests');
 }
 
 function dryRun(...flags: string[]) {
@@ -97,6 +99,9 @@ test('an automatic join is refused, and the dry run fails, until the network is 
   expect(await enable()).toMatchObject({ code: 0 });
   expect(await dryRun()).toMatchObject({ code: 1, stdout: expect.stringContaining(TRUSTED) });
   expect(await dryRun(TRUSTED)).toMatchObject({ code: 0 });
+  expect((await ctl(m1.clientUrl, ...ROOT, 'doctor')).stdout).toContain(
+    'would refuse the automatic replacement',
+  );
   const applicant = await cluster.reserve('m2');
   cluster.startMember(applicant);
   await logged(applicant, REFUSAL);
@@ -116,4 +121,55 @@ test('with --root-password-file, initial members form a cluster without proof', 
     },
   });
   await logged(await cluster.newGateway('gateway'), REFUSAL);
+});
+
+test('a migration that enables authentication does not cut off a gateway', async () => {
+  const source = await TestCluster.start({ members: 1, flags: [FAST] });
+  try {
+    await start({ members: 1, gateways: 1 });
+    const from = (source.members[0] as MemberSlot).clientUrl;
+    await ctl(from, 'put', 'k', 'v');
+    expect(await enable(from)).toMatchObject({ code: 0 });
+    const migrate = ['migrate', '--from', from, '--to', m1.clientUrl, ...ROOT];
+    expect(await runApp('cli', migrate)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('would cut off the gateway g1'),
+    });
+    await restart(m1, TRUSTED);
+    const copy = runApp('cli', migrate);
+    await until(
+      'the switch',
+      async () => (await runApp('cli', migrate.toSpliced(1, 0, 'switch'))).code === 0,
+    );
+    await copy;
+    await isServing(cluster.gateways[0] as GatewaySlot);
+  } finally {
+    await source.stop();
+  }
+});
+
+test("a user's certificate does not pass as a member whose ID it has read", async () => {
+  await start({ members: 2, tls: 'per-process', flags: AUTO_JOIN });
+  expect(await enable()).toMatchObject({ code: 0 });
+  const { body } = await httpGet(`${m1.peerUrl}/debug/recovery`, cluster.tls);
+  const { clusterId, members } = JSON.parse(body) as {
+    clusterId: string;
+    members: { id: string }[];
+  };
+  const [to, from] = members.map(({ id }) => BigInt(`0x${id}`)) as [bigint, bigint];
+  for (const { peerUrl } of cluster.members) {
+    const identity = {
+      clusterId: BigInt(`0x${clusterId}`),
+      incarnation: 1n,
+      feature: 14,
+      name: 'm',
+    };
+    const codes = [];
+    for (const memberId of [to, from]) {
+      const hello = memberHello({ ...identity, memberId }, 0n);
+      const { response } = await openRawLink(`${peerUrl}/link`, hello, cluster.tls);
+      codes.push(response.type === 'refusal' ? response.code : 'admitted');
+    }
+    expect(codes.sort()).toEqual(['bad-hello', 'other-incarnation']);
+  }
 });

@@ -56,9 +56,14 @@ function checkGateways({ members, expectsGateways, nowMs }: ClusterFacts): Findi
 function checkServerProof({ members, authEnabled, nowMs }: ClusterFacts): Finding[] {
   const refusedAt = ({ metrics }: MemberFacts): number | null =>
     metrics?.value('conclave_server_unproven_peer_refused_timestamp_seconds') ?? null;
+  const gatewaysOf = ({ metrics }: MemberFacts) => metrics?.value('conclave_server_gateways');
   const refusing = members.filter((one) => nowMs - 1_000 * (refusedAt(one) ?? 0) < REFUSED_MS);
+  const blocked = members.filter(({ metrics }) =>
+    metrics?.value('conclave_server_auto_join_blocked'),
+  );
+  // etcd has neither metric.
   const older = members.filter(
-    (one) => refusedAt(one) === null && one.metrics?.value('conclave_server_gateways'),
+    (one) => refusedAt(one) === null && typeof gatewaysOf(one) === 'number',
   );
   const finding = {
     code: 'gateway-unproven',
@@ -72,13 +77,17 @@ function checkServerProof({ members, authEnabled, nowMs }: ClusterFacts): Findin
     const what = `a gateway or an automatic join is refused by ${listOf(refusing.map(memberDisplayName))}`;
     return [{ ...finding, level: 'warning', what }];
   }
+  if (blocked.length > 0) {
+    const what = `${listOf(blocked.map(memberDisplayName))} would refuse the automatic replacement of a member`;
+    return [{ ...finding, level: 'warning', what }];
+  }
   if (authEnabled !== true || older.length === 0) return [];
   const names = listOf(older.map(memberDisplayName));
-  if (older.some(({ member }) => member.peerURLs.some(isPlaintext))) {
+  if (older.some((one) => gatewaysOf(one) && one.member.peerURLs.some(isPlaintext))) {
     const what = `after the upgrade, ${names} will refuse the gateways, which connect without TLS`;
     return [{ ...finding, level: 'warning', what }];
   }
-  const what = `after the upgrade, ${names} may refuse the gateways; \`conclave-node --dry-run\` of the new release checks that`;
+  const what = `after the upgrade, ${names} may refuse gateways and automatic joins; \`conclave-node --dry-run\` of the new release checks that`;
   return [{ ...finding, level: 'note', what }];
 }
 

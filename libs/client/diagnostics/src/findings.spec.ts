@@ -420,7 +420,15 @@ test.each([
   ],
   ['the previous release has one with TLS', 'conclave_server_gateways 1', 'https', true, ['note']],
   ['the previous release has no authentication', 'conclave_server_gateways 1', 'http', false, []],
-  ['the previous release has none', 'conclave_server_gateways 0', 'http', true, []],
+  ['the previous release has none', 'conclave_server_gateways 0', 'http', true, ['note']],
+  ['etcd has no gateways', '', 'http', true, []],
+  [
+    'a replacement would be refused',
+    `${REFUSED} 0\nconclave_server_auto_join_blocked 1`,
+    'http',
+    true,
+    ['warning'],
+  ],
 ])('gateways without proof: %s', (_name, text, scheme, authEnabled, expected) => {
   const one = memberOf(1, { member: { peerURLs: [`${scheme}://10.0.0.1:2380`] } });
   const findings = diagnose([{ ...one, metrics: new MetricsText(text) }], { authEnabled });

@@ -6,6 +6,7 @@ export {
   type StartContext,
   startContext,
 } from './start-context.js';
+export { acceptsOwnProof } from './auth/server-proof.js';
 export { planStart } from './startup/start-member.js';
 export {
   type LoadResult,

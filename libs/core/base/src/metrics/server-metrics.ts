@@ -27,6 +27,10 @@ export const SERVER_METRICS = [
     'Unix time at which a gateway or an automatic join was last refused for lack of a server certificate, or 0.',
   ),
   gauge(
+    'conclave_server_auto_join_blocked',
+    'Whether this member has --auto-join and authentication, but would refuse a member with its own peer settings.',
+  ),
+  gauge(
     'conclave_server_gateway_certificate_expiry_seconds',
     'Unix time at which a TLS certificate of a connected gateway, or its CA, expires.',
     { gateway: null },

@@ -1,17 +1,22 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { NO_PROBE, encodeUtf8 } from '@conclave/base';
+import { NO_PROBE, type Passwords, encodeUtf8 } from '@conclave/base';
 import {
   type RootPasswordPorts,
   checkRootPassword,
-  rootPasswordWarnings,
+  previewRootPassword,
 } from './root-password-record.js';
 
 /** Version 1 of `member/root-password`, for the password `first`. */
 const SAVED =
   '{"format":1,"salt":"c2FsdCBvZiAxNiBieXRlcw==","hash":"ngOAXMzkIvHIcN8nwjlVvBfoGZb9Hsp+m2x+bx01TKE="}\n';
 const SOURCE = { rootPasswordFile: '/secret' };
+const PASSWORDS = {
+  verify: (given: string, hash: string, done: (error: null, isMatch: boolean) => void) =>
+    done(null, given === hash),
+};
+const log = jest.fn();
 
 let [dataDir, record] = ['', ''];
 beforeEach(() => {
@@ -25,11 +30,8 @@ afterEach(() => fs.rmSync(dataDir, { recursive: true }));
 /** Root's password is `local` until the member has caught up. */
 function start(file: string, stored: string, local = stored): Promise<void> {
   const ports = {
-    probe: NO_PROBE,
-    passwords: {
-      verify: (given: string, hash: string, done: (error: null, isMatch: boolean) => void) =>
-        done(null, given === hash),
-    },
+    probe: { ...NO_PROBE, log },
+    passwords: PASSWORDS,
     replica: {
       machine: { auth: { user: () => ({ password: encodeUtf8(local) }) } },
       linearizableRead(_: number, done: (error: null) => void) {
@@ -45,8 +47,19 @@ function start(file: string, stored: string, local = stored): Promise<void> {
 test('a changed file that root does not match is refused at every start, and in a dry run', async () => {
   await expect(start('second', 'first')).rejects.toThrow(/\/secret has changed.*user passwd root/);
   expect(fs.readFileSync(record, 'utf8')).toBe(SAVED);
-  expect(rootPasswordWarnings('second', { ...SOURCE, dataDir })).toHaveLength(1);
-  expect(rootPasswordWarnings('first', { ...SOURCE, dataDir })).toEqual([]);
+  const preview = (file: string, stored: string) =>
+    previewRootPassword(
+      file,
+      { ...SOURCE, dataDir },
+      encodeUtf8(stored),
+      PASSWORDS as unknown as Passwords,
+    );
+  await expect(preview('second', 'first')).rejects.toThrow('/secret has changed');
+  await Promise.all([
+    preview('first', 'other'),
+    preview('second', 'second'),
+    preview('second', ''),
+  ]);
 });
 
 test.each([
@@ -64,7 +77,11 @@ test.each([null, '{', '{"format":2}'])(
   async (text) => {
     if (text === null) fs.rmSync(record);
     else fs.writeFileSync(record, text);
+    log.mockClear();
     await start('second', 'other');
+    expect(log.mock.calls).toEqual([
+      ['warn', expect.stringContaining('root has another password'), expect.anything()],
+    ]);
     await expect(start('third', 'other')).rejects.toThrow('has changed');
   },
 );

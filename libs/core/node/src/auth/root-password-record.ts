@@ -11,7 +11,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '@conclave/auth';
 import { type Passwords, type Probe, decodeUtf8 } from '@conclave/base';
-import type { Plan } from '@conclave/recovery';
 import type { ReplicaView } from '@conclave/replica';
 import { withDirectoryNames } from '@conclave/storage';
 import { writeFileDurablySync } from '@conclave/storage/files';
@@ -39,13 +38,20 @@ export async function checkRootPassword(
   const { probe } = ports;
   const recorded = compareWithRecord(password, directory);
   if (recorded === 'same') return;
-  if (recorded === 'other' && !(await isStored(password, ports))) {
-    // This member may have missed the `user passwd`.
-    await catchUp(ports);
-    if (!(await isStored(password, ports)))
-      throw new Error(
-        `${nameOf(source)} has changed, but root still has another password, which a restart never replaces; ${ADVICE}`,
+  if (!(await isStored(password, ports))) {
+    if (recorded === 'other') {
+      // This member may have missed the `user passwd`.
+      await catchUp(ports);
+      if (!(await isStored(password, ports))) throw changedError(source);
+    } else {
+      probe.log(
+        'warn',
+        `root has another password than ${nameOf(source)}, which a restart never applies`,
+        {
+          advice: 'to replace the stored one, run `conclavectl user passwd root`',
+        },
       );
+    }
   }
   const salt = randomBytes(16).toString('base64');
   const text = JSON.stringify({ format: FORMAT, salt, hash: hashOf(password, salt) });
@@ -62,15 +68,32 @@ export async function checkRootPassword(
 const ADVICE =
   'set the new one with `conclavectl user passwd root`. If no member is running, first start them with the previous password, or without this setting';
 
-/** For `--dry-run`, which does not open the state that has the stored password. */
-export function rootPasswordWarnings(
-  password: string | null,
+/** For `--dry-run`. Rejects as a start would, unless the member has missed a `user passwd`. */
+export async function previewRootPassword(
+  password: string,
   config: Source & Pick<NodeConfig, 'dataDir'>,
-): NonNullable<Plan['warnings']> {
-  const directory = join(config.dataDir, 'member');
-  if (password === null || compareWithRecord(password, directory) !== 'other') return [];
-  const message = `${nameOf(config)} has changed, so the member will refuse to start unless root has the new password`;
-  return [{ message, advice: ADVICE }];
+  rootHash: Uint8Array | undefined,
+  passwords: Passwords,
+): Promise<void> {
+  if (!rootHash?.length || compareWithRecord(password, join(config.dataDir, 'member')) !== 'other')
+    return;
+  if (!(await matches(password, rootHash, passwords))) throw changedError(config);
+}
+
+function changedError(source: Source): Error {
+  return new Error(
+    `${nameOf(source)} has changed, but root still has another password, which a restart never replaces; ${ADVICE}`,
+  );
+}
+
+function matches(
+  password: string,
+  hash: Uint8Array | undefined,
+  passwords: Passwords,
+): Promise<boolean> {
+  return new Promise((resolve) =>
+    passwords.verify(password, hash ? decodeUtf8(hash) : '', (_, isMatch) => resolve(isMatch)),
+  );
 }
 
 function nameOf({ rootPasswordFile }: Source): string {
@@ -99,9 +122,7 @@ function isStored(password: string, { replica, passwords }: RootPasswordPorts): 
   const hash = replica.machine.auth.user(ROOT)?.password;
   if (hash?.length === 0 || (hash === undefined && !replica.machine.auth.isLoading))
     return Promise.resolve(true);
-  return new Promise((resolve) =>
-    passwords.verify(password, hash ? decodeUtf8(hash) : '', (_, isMatch) => resolve(isMatch)),
-  );
+  return matches(password, hash, passwords);
 }
 
 /** Waits for as long as the cluster has no quorum. */

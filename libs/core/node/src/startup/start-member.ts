@@ -6,7 +6,8 @@ import { SYSTEM_CLOCK, statusProbe } from '@conclave/process';
 import type { Plan, StartFlags, UnusableData } from '@conclave/recovery';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { clusterId, holdsMember, memberId } from '@conclave/storage';
-import { rootPasswordWarnings } from '../auth/root-password-record.js';
+import { BcryptPasswords } from '../auth/passwords.js';
+import { previewRootPassword } from '../auth/root-password-record.js';
 import { readRootPassword } from '../auth/root-user.js';
 import { SERVER_PROOF_REMEDY, acceptsOwnProof, enablesAuth } from '../auth/server-proof.js';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
@@ -46,13 +47,16 @@ export function planStart(
   const password = config.rootPassword ?? readRootPassword(config.rootPasswordFile, telemetry);
   return withStartup(context, features, true, async (startup) => {
     const plan = await asPromise<Plan>((done) => startup.plan(done));
-    const hasAuth = startup.isAuthEnabled || enablesAuth(config);
+    const hasAuth = startup.auth?.isEnabled === true || enablesAuth(config);
     if (plan.type === 'continue' && !hasAuth && config.authenticationRefusal !== null)
       throw new Error(`authentication is off: ${config.authenticationRefusal}`);
+    if (plan.type === 'continue' && password !== null) {
+      const passwords = new BcryptPasswords({ cost: config.auth.bcryptCost }, telemetry);
+      await previewRootPassword(password, config, startup.auth?.rootHash, passwords);
+    }
     const refusesServers = hasAuth && !acceptsOwnProof(config, peerTls);
     const message = 'with authentication, this member will refuse gateways and automatic joins';
     const warnings = [
-      ...(plan.type === 'continue' ? rootPasswordWarnings(password, config) : []),
       ...(plan.warnings ?? []),
       ...(refusesServers ? [{ message, advice: SERVER_PROOF_REMEDY }] : []),
     ];

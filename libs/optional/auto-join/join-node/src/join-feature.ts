@@ -1,6 +1,11 @@
 import type { Socket } from 'node:net';
 import { attachAutoJoin } from '@conclave/admission';
-import type { AssembledNode, NodeAttachment, StartupFeatures } from '@conclave/node';
+import {
+  type AssembledNode,
+  type NodeAttachment,
+  type StartupFeatures,
+  acceptsOwnProof,
+} from '@conclave/node';
 import type { JoinRequest } from '@conclave/recovery';
 import { joinHttp, joinTransport } from './join-http.js';
 
@@ -20,6 +25,10 @@ export function attachJoining(node: AssembledNode): NodeAttachment {
   });
   const handle = autoJoin.handle.bind(autoJoin);
   return {
+    collectMetrics() {
+      const isBlocked = node.proof.isRequired() && !acceptsOwnProof(config, node.peerTls);
+      node.telemetry.gauge('conclave_server_auto_join_blocked', Number(isBlocked));
+    },
     peerRoutes: (next) =>
       joinHttp(config, node.addresses, handle, next, (...request) => checkProof(node, ...request)),
   };

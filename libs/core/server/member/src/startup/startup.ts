@@ -41,7 +41,7 @@ import {
   waitToJoin,
   writeJoinRecord,
 } from '@conclave/recovery';
-import { epochIdFrom } from '@conclave/statemachine';
+import { type StateSummary, epochIdFrom } from '@conclave/statemachine';
 import { WaitLog } from '../join/wait-log.js';
 import { JOINING_LOG, newClusterLog } from './initial-log.js';
 import { moveMember } from './move-member.js';
@@ -91,8 +91,8 @@ export class Startup {
   }
 
   /** According to the data that the last plan has read. */
-  get isAuthEnabled(): boolean {
-    return this.#observer.contents?.isAuthEnabled === true;
+  get auth(): StateSummary['auth'] | undefined {
+    return this.#observer.contents?.auth?.();
   }
 
   /** What this process reports to its peers and to `conclavectl doctor` while it waits. */
@@ -114,7 +114,7 @@ export class Startup {
       damage: _damage,
       salvage: _salvage,
       upgrade: _upgrade,
-      isAuthEnabled: _isAuthEnabled,
+      auth: _auth,
       ...summary
     } = contents;
     const { clusterId, memberId } = data.identity;

@@ -14,7 +14,8 @@ export interface Contents extends Pick<
   readonly committed: TimelinePosition;
   /** Absent if the state cannot be read. */
   readonly upgrade?: StateSummary['upgrade'] | undefined;
-  readonly isAuthEnabled?: boolean | undefined;
+  /** A function, so that root's hash is never serialized with the rest. */
+  readonly auth?: (() => StateSummary['auth']) | undefined;
   /** Why the member cannot run on this data, or null. */
   readonly damage: string | null;
   /** Set if the data is damaged, but `conclavectl recover continue` can use its state. */
@@ -69,7 +70,7 @@ export function readContents(state: StateSummary | string, scan: LogScan): Conte
     clusterFeature: known?.feature,
     archiveId: known?.archiveId,
     upgrade: known?.upgrade,
-    isAuthEnabled: known?.isAuthEnabled,
+    auth: known === null ? undefined : () => known.auth,
     members,
     committed,
     damage,

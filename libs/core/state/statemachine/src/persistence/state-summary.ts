@@ -1,5 +1,5 @@
 /** Reads the position, members, epochs and backup ID of a state, without loading its key index. */
-import { type EngineReader, type EngineRow, equalBytes } from '@conclave/base';
+import { EMPTY_BYTES, type EngineReader, type EngineRow, equalBytes } from '@conclave/base';
 import {
   ClusterMemberAttrSetRequest,
   DecodeError,
@@ -19,14 +19,8 @@ import { ArchiveTimeline } from '../archive-timeline.js';
 import { type Epoch, AppliedTimeline, epochOf } from '../timeline.js';
 import { Membership } from '../membership.js';
 import type { MemberRecord } from '../types.js';
-import {
-  MetaKey,
-  RowKind,
-  type StateMeta,
-  decodeNumbers,
-  readStateMeta,
-  scanRows,
-} from './rows.js';
+import { type AuthSummary, type AuthUpdate, authUpdateOf, readAuthRow } from './auth-summary.js';
+import { MetaKey, RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
 
 /** Includes entries that may not be committed. */
 export interface UpgradeSummary {
@@ -43,10 +37,9 @@ export interface StateSummary extends StateMeta {
   readonly epochs: readonly Epoch[];
   readonly archiveId: bigint;
   readonly upgrade: UpgradeSummary;
-  /** A request in the log is assumed to succeed. */
-  readonly isAuthEnabled: boolean;
+  readonly auth: AuthSummary;
   isRemoved(id: bigint): boolean;
-  /** Updates `members`, `upgrade` and `isAuthEnabled` with the next log entry. */
+  /** Updates `members`, `upgrade` and `auth` with the next log entry. */
   follow(entry: Entry): void;
 }
 
@@ -60,16 +53,11 @@ export function changesSummary(entry: Entry): boolean {
 /** An entry that cannot be decoded must not prevent the start that skips it. */
 function updateOf({
   data,
-}: Entry):
-  | MemberUpdate
-  | ClusterMemberAttrSetRequest
-  | FeatureSet
-  | { enablesAuth: boolean }
-  | null {
+}: Entry): MemberUpdate | ClusterMemberAttrSetRequest | FeatureSet | { auth: AuthUpdate } | null {
   try {
     const field = requestFieldOf(data);
-    if (field === RequestField.AUTH_ENABLE || field === RequestField.AUTH_DISABLE)
-      return { enablesAuth: field === RequestField.AUTH_ENABLE };
+    const auth = authUpdateOf(field, data);
+    if (auth !== null) return { auth };
     if (field === RequestField.MEMBER_UPDATE)
       return MemberUpdate.decode(decodeInternalRaftRequest(data).body);
     if (field === RequestField.FEATURE_SET)
@@ -113,7 +101,7 @@ export function readStateSummary(
   const timeline = new AppliedTimeline();
   const archive = new ArchiveTimeline();
   const upgrade: UpgradeSummary = { feature: 0, heldFeature: 0, reports: new Map() };
-  let isAuthEnabled = false;
+  const auth: AuthSummary = { isEnabled: false, rootHash: EMPTY_BYTES };
   const visit = (kind: number, row: EngineRow): string | null => {
     try {
       if (kind === RowKind.META) {
@@ -121,10 +109,7 @@ export function readStateSummary(
           restoreUpgrade(upgrade, UpgradeRow.decode(row.value));
         return null;
       }
-      if (kind === RowKind.AUTH) {
-        isAuthEnabled = decodeNumbers(row.value, 2)?.[0] === 1;
-        return null;
-      }
+      if (kind === RowKind.AUTH || kind === RowKind.USER) return readAuthRow(auth, row);
       if (kind === RowKind.REMOVED) return membership.restoreRemoved(row);
       if (kind === RowKind.TIMELINE) return archive.restore(row);
       return kind === RowKind.MEMBER ? membership.restoreMember(row) : timeline.restore(row);
@@ -140,7 +125,7 @@ export function readStateSummary(
     } else {
       const update = updateOf(entry);
       if (update === null) return;
-      if ('enablesAuth' in update) isAuthEnabled = update.enablesAuth;
+      if ('auth' in update) update.auth(auth);
       else if ('report' in update) followUpgrade(upgrade, update);
       else followMembers(membership, update);
     }
@@ -155,6 +140,7 @@ export function readStateSummary(
       RowKind.EPOCH,
       RowKind.TIMELINE,
       RowKind.AUTH,
+      RowKind.USER,
     ];
     scanRows(reader, kinds, visit, (error) => {
       if (error !== null) return done(error, null);
@@ -165,9 +151,7 @@ export function readStateSummary(
         isRemoved: (id) => membership.isRemoved(id),
         epochs: timeline.epochs,
         archiveId: archive.view.archiveId,
-        get isAuthEnabled() {
-          return isAuthEnabled;
-        },
+        auth,
         get members() {
           return membership.members;
         },

@@ -97,7 +97,7 @@ function notOwn(name: string): string {
   return (
     `The host ${quoted(name)} is not a name of this server, and authentication is off, so the request ` +
     'could come from any web page (DNS rebinding). Enable authentication, use an IP address, or add ' +
-    'the name to --host-aliases.\n'
+    'the name to --host-aliases. That flag applies to all listeners, so list their names too.\n'
   );
 }
 
