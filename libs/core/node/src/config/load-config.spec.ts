@@ -36,6 +36,16 @@ test('a config file overrides all flags and environment variables', () => {
   });
 });
 
+test.each([
+  [{ CONCLAVE_DRY_RUN: 'true' }, true],
+  [{ CONCLAVE_DRY_RUN: '', ETCD_DRY_RUN: '1' }, true],
+  [{ CONCLAVE_DRY_RUN: 'yes' }, true],
+  [{ CONCLAVE_DRY_RUN: 'false', ETCD_DRY_RUN: 'true' }, false],
+  [{ CONCLAVE_DRY_RUN: '' }, false],
+])('%j applies with a config file too', (environment, dryRun) => {
+  expect(load('name: a', [], environment)).toMatchObject({ config: { dryRun } });
+});
+
 test('an invisible character in a value is named', () => {
   expect(run('data-dir: \u00a0a\nname: a b\n').warnings).toEqual([
     'config file: data-dir has the invisible character U+00A0',

@@ -74,8 +74,11 @@ export function readNodeSettings(
   if (file === null) return readServerSettings(table, args, environment);
   const result = showRequest(args.flatMap(flagName)) ?? readFile(file, table);
   if (result.type !== 'read') return result;
-  // Unlike other flags, this one applies with a file too, because ignoring it would start the member.
-  const isDryRun = args.some((arg) => /^--?dry-run(=(true|t|1))?$/i.test(arg));
+  // Unlike other settings, this one applies with a file too, because ignoring it would start the member.
+  const variable = environment['CONCLAVE_DRY_RUN'] || environment['ETCD_DRY_RUN'] || 'false';
+  const isDryRun = [...args, `--dry-run=${variable}`].some((arg) =>
+    /^--?dry-run($|=(?!(false|f|0)$))/i.test(arg),
+  );
   return {
     ...result,
     settings: isDryRun ? new Map([...result.settings, ['dry-run', 'true']]) : result.settings,
