@@ -57,7 +57,7 @@ export { DeadlineHeap, type HeapItem } from './collections/deadline-heap.js';
 export { DeadlineWheel, type Ticker } from './collections/deadline-wheel.js';
 export { editDistance } from './text/edit-distance.js';
 export { CONTAINS_NUL, type FileText, fileEncoding, fileText } from './text/file-text.js';
-export { describeYamlError, hideSecrets } from './text/hide-secrets.js';
+export { describeYamlError, hideSecrets, secretFileError } from './text/hide-secrets.js';
 export { secretText, trimSecret } from './text/secret-text.js';
 export { jsonText, quoteText, quotedBytes } from './text/quote-text.js';
 export { ResponseCache, keyHash } from './collections/response-cache.js';

@@ -40,3 +40,9 @@ test('names the cause if a CA file is UTF-16', () => {
   const options = { ...files, servers: [], caFile } as FeedOptions;
   expect(() => accessOptions(options)).toThrow('ca.crt is UTF-16');
 });
+
+test('omits the name of a missing token file, because it may be the token', () => {
+  const files = { credsFile: '', caFile: '', certFile: '', tokenFile: 'hunter2' };
+  const { authenticator } = accessOptions({ ...files, servers: [] } as unknown as FeedOptions);
+  expect(authenticator).toThrow(/ENOENT: no such file or directory; [a-z ]+$/);
+});

@@ -8,7 +8,7 @@ import {
   type NodeConnectionOptions,
   credsAuthenticator,
 } from '@nats-io/transport-node';
-import { encodeUtf8, secretText } from '@conclave/base';
+import { encodeUtf8, secretFileError, secretText } from '@conclave/base';
 import { defaultCertificates, readPemFile } from '@conclave/sockets';
 import type { FeedOptions } from './options.js';
 
@@ -59,7 +59,13 @@ export function parseSecret(text: string): Auth {
 }
 
 function readSecret(path: string): string {
-  const file = secretText(readFileSync(path));
+  let bytes: Buffer;
+  try {
+    bytes = readFileSync(path);
+  } catch (error) {
+    throw new Error(`cannot read the file with the NATS credentials: ${secretFileError(error)}`);
+  }
+  const file = secretText(bytes);
   if (!file.ok) throw new Error(`${path}: ${file.reason}`);
   return file.text;
 }

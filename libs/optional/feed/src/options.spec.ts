@@ -31,13 +31,23 @@ test.each(['a', 'a:4222', 'tls://a:4222', '[::1]:4222', 'nats://[::1]', '::1'])(
   (server) => expect(read({ 'feed-nats': server }).errors).toEqual([]),
 );
 
-test.each(['foo:bar:baz', 'a:port', 'a:', 'a:0', 'a:65536', ':4222', '[a]:4222', 'nats://'])(
-  'rejects the server %s',
-  (server) => {
-    const text = `--feed-nats: ${server} must have the form nats://host:port or tls://host:port`;
-    expect(read({ 'feed-nats': server }).errors).toEqual([text]);
-  },
-);
+test.each([
+  'foo:bar:baz',
+  'a:port',
+  'a:',
+  'a:0',
+  'a:65536',
+  ':4222',
+  '[a]:4222',
+  'nats://',
+  'nats://ab3/SECRET@host:4222',
+  'nats://user:12/SECRET@host',
+  'TOKEN@host:4222',
+])('rejects the server %s by its position', (server) => {
+  const text =
+    '--feed-nats: URL 2 must have the form nats://host:port or tls://host:port; put credentials in --feed-nats-token-file';
+  expect(read({ 'feed-nats': `a,${server}` }).errors).toEqual([text]);
+});
 
 test('reports all errors at once', () => {
   const { errors } = read({

@@ -172,10 +172,12 @@ export function feedOptions(read: FlagReader, errors: string[]): FeedOptions | n
     certFile: read.text('feed-nats-cert-file'),
     keyFile: read.text('feed-nats-key-file'),
   });
-  for (const server of servers) {
-    if (!isServer(server)) {
-      errors.push(`--feed-nats: ${server} must have the form nats://host:port or tls://host:port`);
-    }
+  for (const [i, server] of servers.entries()) {
+    if (isServer(server)) continue;
+    // The text may contain a token in any position.
+    errors.push(
+      `--feed-nats: URL ${i + 1} must have the form nats://host:port or tls://host:port; put credentials in --feed-nats-token-file`,
+    );
   }
   const prefix = validatePrefix(options.prefix);
   if (prefix !== null) errors.push(`--feed-prefix: ${prefix}`);

@@ -21,7 +21,14 @@ test('removes a private key, even without its end', () => {
   expect(hideSecrets(`${begin}\nabc`)).toBe(`${begin}...`);
 });
 
-test.each(['unix:///run/etcd@1.sock', 's3://bucket/ann@host', 'http://host:1/a@b', 'etcd@host'])(
+test.each(['unix:///run/etcd@1.sock', 's3://bucket/ann@host', '/run/a@b:1', 'etcd@host'])(
   'keeps %s',
   (text) => expect(hideSecrets(text, [text])).toBe(text),
 );
+
+test.each([
+  ['nats://ab3/SECRET@host:4222', 'nats://...@host:4222'],
+  ['http://user:12/SECRET@host', 'http://...@host'],
+  ['s3://key:12/SECRET@bucket', 's3://...@bucket'],
+  ['SECRET@host:4222', '...@host:4222'],
+])('removes the secret of %s', (text, hidden) => expect(hideSecrets(text, [text])).toBe(hidden));

@@ -3,7 +3,9 @@ const URL_CREDENTIALS = /:\/\/[^/\s]*@/g;
 /** A key that was given instead of its path. The end marker may have been cut off. */
 const PRIVATE_KEY = /(-----BEGIN [A-Z ]{0,32}PRIVATE KEY-----).*?(-----END [A-Z ]{0,48}-----|$)/gs;
 /** An `@` in the path of a URL, such as `unix:///run/etcd@1.sock`, follows no credentials. */
-const HOST_AND_PATH = /^(?:[\w.-]*|\[[^\]]*\])(?::\d+)?\//;
+const PATH = /^[\w.-]*\//;
+/** With these schemes, a `/` before an `@` is more likely part of a token in base64. */
+const NETWORK_SCHEME = /(?:https?|nats|tls)$/i;
 
 /**
  * Removes the credentials of URLs, and private keys. `inputs` are the values that `text` may quote. They
@@ -27,9 +29,10 @@ function* secretsIn(input: string): Generator<readonly [secret: string, mask: st
   const parts = input.replace(/^--?[\w-]+=/, '').split('://');
   for (const [i, part] of parts.entries()) {
     const credentials = part.slice(0, part.lastIndexOf('@') + 1);
-    if (credentials.length < 2 || HOST_AND_PATH.test(part)) continue;
-    // Without a scheme, a name such as `etcd@host` is not a secret.
-    if (i === 0 && !credentials.includes(':')) continue;
+    if (credentials.length < 2) continue;
+    if (PATH.test(part) && !NETWORK_SCHEME.test(parts[i - 1] ?? '')) continue;
+    // Without a scheme or a port, a name such as `etcd@host` is not a secret.
+    if (i === 0 && !credentials.includes(':') && !/:\d+$/.test(part)) continue;
     yield [credentials, '...@'];
     const items = credentials.split(',').map((item) => item.trim());
     const first = items.findIndex((item) => item.includes(':'));
@@ -37,6 +40,12 @@ function* secretsIn(input: string): Generator<readonly [secret: string, mask: st
       if (item.length > 1) yield [item, item.endsWith('@') ? '...@' : '...'];
     }
   }
+}
+
+/** Describes why a secret's file cannot be read. It omits the name, which may be the secret itself. */
+export function secretFileError(error: unknown): string {
+  const reason = (error as Error).message.replace(/, \w+ '.*/s, '');
+  return `${reason}; the value must be the path of a readable file`;
 }
 
 const YAML_ERRORS: Readonly<Record<string, string>> = {

@@ -32,3 +32,9 @@ test.each([
 test('a file with only a byte order mark and blank lines is empty', () => {
   expect(() => read('\ufeff\r\n\r\n')).toThrow('is empty');
 });
+
+test('the name of a missing file is omitted, because it may be the password', () => {
+  expect(() => readRootPassword(join(directory, 'hunter2'), NO_PROBE)).toThrow(
+    /^cannot read --root-password-file: ENOENT: no such file or directory; [a-z ]+$/,
+  );
+});

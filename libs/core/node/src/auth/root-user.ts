@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { ROOT } from '@conclave/auth';
-import { type CallHandler, type Probe, Status, secretText } from '@conclave/base';
+import { type CallHandler, type Probe, Status, secretFileError, secretText } from '@conclave/base';
 import { callOnce } from '@conclave/sockets';
 import { AuthService, EtcdError, type MethodDescriptor } from '@conclave/wire';
 
@@ -27,9 +27,7 @@ export function readRootPassword(file: string, probe: Probe): string | null {
   try {
     bytes = readFileSync(file);
   } catch (error) {
-    throw new Error(`cannot read --root-password-file: ${(error as Error).message}`, {
-      cause: error,
-    });
+    throw new Error(`cannot read --root-password-file: ${secretFileError(error)}`);
   }
   const warn = (problem: string): void =>
     probe.log('warn', `--root-password-file: ${problem}`, { file });

@@ -66,8 +66,13 @@ test.each([
   [['--discovery-token', 'x', '--discovery-endpoints', 'a:1,'], 'must not contain empty endpoints'],
   [[...V3, '--discovery-proxy', 'http://p:1'], 'both v2 discovery settings (discovery, discovery-'],
   [[...V3, '--discovery-cert', 'c'], 'both --discovery-cert and --discovery-key must be set'],
-  [['--discovery', 'nonsense'], '--discovery: nonsense is not a valid http or https URL'],
-  [['--discovery', 'http://h:1/'], '--discovery: http://h:1/ does not include a token'],
+  [['--discovery', 'nonsense'], '--discovery: URL 1 is not a valid http or https URL'],
+  [['--discovery', 'http://h:1/'], '--discovery: URL 1 does not include a token'],
+  [['--discovery', 'http://h:1/a,http://h:port/TOKEN'], '--discovery: URL 2 is not a valid'],
+  [
+    ['--discovery', 'http://h:1/a', '--discovery-proxy', 'TOKEN@h'],
+    '--discovery-proxy: URL 1 is not',
+  ],
 ])('rejects %j', (args, text) => {
   expect(errors(args)).toContain(text);
 });

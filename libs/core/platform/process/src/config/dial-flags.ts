@@ -90,10 +90,17 @@ export function isHttpUrl(text: string): boolean {
   return URL.canParse(text) && ['http:', 'https:'].includes(new URL(text).protocol);
 }
 
-/** Returns an error for each of `urls` that is not an http or https URL. */
+/**
+ * Returns an error for each of `urls` that is not an http or https URL. If they may contain a token or
+ * credentials, it has the URL's position instead of its text.
+ */
 export function httpUrlErrors(flag: string, urls: readonly string[]): string[] {
-  const invalid = urls.filter((url) => !isHttpUrl(url));
-  return invalid.map((url) => `--${flag}: ${url} is not a valid http or https URL`);
+  const isSecret = flag === 'discovery' || urls.some((url) => url.includes('@'));
+  return urls.flatMap((url, i) =>
+    isHttpUrl(url)
+      ? []
+      : `--${flag}: ${isSecret ? `URL ${i + 1}` : url} is not a valid http or https URL`,
+  );
 }
 
 /** Splits the value of `--discovery`. A comma that no scheme follows is part of a token. */
@@ -103,10 +110,12 @@ export function splitDiscoveryUrls(text: string): string[] {
 
 export function discoveryUrlErrors(text: string): string[] {
   const urls = splitDiscoveryUrls(text);
-  const bare = urls.filter((url) => isHttpUrl(url) && new URL(url).pathname === '/');
+  const isBare = (url: string): boolean => isHttpUrl(url) && new URL(url).pathname === '/';
   return [
     ...httpUrlErrors('discovery', urls),
-    ...bare.map((url) => `--discovery: ${url} does not include a token`),
+    ...urls.flatMap((url, i) =>
+      isBare(url) ? `--discovery: URL ${i + 1} does not include a token` : [],
+    ),
   ];
 }
 

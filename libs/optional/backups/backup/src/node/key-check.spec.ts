@@ -74,7 +74,8 @@ test('a file that is overwritten or deleted is reported, and the correct key sta
   writeKey(WRONG);
   expect(await problem()).toContain('lacks the key');
   rmSync(file);
-  expect(await problem()).toContain('ENOENT');
+  // The name is omitted, because it may be the key.
+  expect(await problem()).toContain('backup key file: ENOENT: no such file or directory; the');
   writeKey(WRONG, RIGHT);
   expect(await problem()).toBeNull();
   expect(store.key).toBe(key);

@@ -6,7 +6,7 @@
  */
 import { hkdfSync } from 'node:crypto';
 import * as fs from 'node:fs';
-import { quoteText, secretText } from '@conclave/base';
+import { quoteText, secretFileError, secretText } from '@conclave/base';
 
 export const KEY_ID_BYTES = 8;
 const SECRET_BYTES_MIN = 32;
@@ -31,7 +31,8 @@ export function readBackupKey(file: string): BackupKey {
     if (stat.isCharacterDevice() || stat.size > FILE_BYTES_MAX) throw new Error('it is too large');
     content = fs.readFileSync(file);
   } catch (error) {
-    throw invalid((error as Error).message);
+    if (fs.existsSync(file)) throw invalid((error as Error).message);
+    throw new Error(`cannot use backup key file: ${secretFileError(error)}`);
   }
   const lines = linesOf(content);
   const undecoded = undecodedSecrets(content);
