@@ -28,6 +28,14 @@ describe('the v2 client', () => {
 
   afterEach(() => service.stop());
 
+  test('of release 0.7.0 reads that every token is limited to its size', async () => {
+    const key = `${T}/_config/fixed`;
+    for (const method of ['PUT', 'DELETE'])
+      expect((await service.request(method, key, 'value=false')).status).toBe(400);
+    expect(JSON.parse((await service.request('GET', key)).body).node.value).toBe('true');
+    expect((await service.request('GET', `${T}0/_config/fixed`)).status).toBe(404);
+  });
+
   test('three members that join concurrently agree on the cluster', async () => {
     const joined = await Promise.all(
       ['1', '2', '3'].map((id) => {

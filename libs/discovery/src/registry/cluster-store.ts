@@ -2,6 +2,7 @@
  * A `RegistryStore` in an etcd v3 cluster, which several discovery services can share.
  *
  *     <prefix>/<token>/_config/size      "3"
+ *     <prefix>/<token>/_config/fixed     "true", without which release 0.7.0 ignores the size
  *     <prefix>/<token>/_config/conclave  {"createdMs":…,"expiresMs":…}
  *     <prefix>/<token>/_config/removed   written when a member is removed
  *     <prefix>/<token>/_config/cluster   the membership that the leader published
@@ -125,6 +126,7 @@ export class ClusterStore implements RegistryStore {
       [when(sizeKey).isMissing()],
       [
         put(sizeKey, String(size), { lease }),
+        put(this.#key(token, '_config/fixed'), 'true', { lease }),
         put(this.#key(token, '_config/conclave'), JSON.stringify(times), { lease }),
         put(`${this.#prefix}_tokens/${token}`, '', { lease }),
       ],

@@ -24,6 +24,8 @@ export interface TokenRow {
   readonly createdMs: number;
   readonly ttlMs: number;
   readonly removedIndex: number;
+  /** After a downgrade, release 0.7.0 limits the token to its size only if this is set. */
+  readonly isFixed?: true | undefined;
   readonly publication?: MemberRow | undefined;
 }
 
@@ -97,6 +99,7 @@ export function decodeToken(key: string, bytes: Uint8Array): TokenRow {
     createdMs: numberOf(key, row, 'createdMs'),
     ttlMs: numberOf(key, row, 'ttlMs'),
     removedIndex: numberOf(key, row, 'removedIndex'),
+    isFixed: row['isFixed'] === true || undefined,
     publication: publication === undefined ? undefined : valueRow(key, objectOf(key, publication)),
   };
 }

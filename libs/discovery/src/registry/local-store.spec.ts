@@ -1,4 +1,4 @@
-import { type Engine, Random, encodeUtf8 } from '@conclave/base';
+import { type Engine, Random, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { MemoryEngine, VirtualClock, testSeed } from '@conclave/testkit';
 import { LocalStore } from './local-store.js';
 import { DEFAULT_STORE_LIMITS, StoreError, type StoreLimits } from './registry-store.js';
@@ -228,6 +228,22 @@ describe('a publication', () => {
     });
     await store.removePublication('token-one');
     expect(await store.publish('token-one', '12345678', 0)).toMatchObject({ ok: true });
+  });
+
+  test.each([true, undefined])('keeps isFixed: %s for release 0.7.0', async (isFixed) => {
+    const host = new RegistryHost();
+    const [stored, created] = [encodeUtf8('t/token-one'), encodeUtf8('t/token-two')];
+    await (await host.open()).createToken('token-two', 1);
+    const row = { size: 1, sizeIndex: 1, createdMs: 1, ttlMs: 0, removedIndex: 0, isFixed };
+    const value = encodeUtf8(JSON.stringify(row));
+    await new Promise((done) => host.engine.write([{ type: 'put', key: stored, value }], done));
+    expect(await (await host.open()).publish('token-one', 'value', 0)).toMatchObject({ ok: true });
+    const flags = await new Promise((done) =>
+      host.engine.get([stored, created], (_error, rows) =>
+        done(rows.map((one) => JSON.parse(decodeUtf8(one!)).isFixed)),
+      ),
+    );
+    expect(flags).toEqual([isFixed, true]);
   });
 
   test('can be added to a stored registry without publications', async () => {

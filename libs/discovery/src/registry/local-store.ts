@@ -146,6 +146,7 @@ export class LocalStore implements RegistryStore {
         createdMs,
         ttlMs,
         removedIndex: 0,
+        isFixed: true as const,
       };
       const ops: EngineOp[] = [{ type: 'put', key: tokenKey(token), value: encodeRow(row) }];
       // Delete the members of an expired token with the same name.

@@ -8,6 +8,7 @@
  * - Removing a member produces no event on the token, because etcd would count it as another
  *   member. A waiting client gets 503 instead, which makes it list the members again.
  * - The size of a token cannot be changed.
+ * - `_config/fixed` is always `true`, because members of release 0.7.0 otherwise ignore that size.
  * - `_config/cluster`, the published membership, accepts only conditional writes.
  */
 import {
@@ -31,6 +32,7 @@ import type { PendingWaits } from './pending-waits.js';
 import {
   type V2Event,
   earliest,
+  fixedNode,
   memberNode,
   memberPath,
   publicationNode,
@@ -43,7 +45,7 @@ import {
 
 /** The resource that a registry path refers to. */
 export type V2Target =
-  | { readonly type: 'token' | 'config' | 'size' | 'publication'; readonly token: string }
+  | { readonly type: 'token' | 'config' | 'size' | 'fixed' | 'publication'; readonly token: string }
   | { readonly type: 'member'; readonly token: string; readonly id: string };
 
 export interface RegistryKeysLimits {
@@ -82,7 +84,7 @@ export function v2Target(path: string): V2Target | null {
   if (first === '_config') {
     if (second === undefined) return { type: 'config', token };
     if (second === 'cluster') return { type: 'publication', token };
-    return second === 'size' ? { type: second, token } : null;
+    return second === 'size' || second === 'fixed' ? { type: second, token } : null;
   }
   return second === undefined && isMemberId(first) ? { type: 'member', token, id: first } : null;
 }
@@ -91,6 +93,7 @@ const PATHS = {
   token: '',
   config: '/_config',
   size: '/_config/size',
+  fixed: '/_config/fixed',
   publication: '/_config/cluster',
 };
 
@@ -258,7 +261,7 @@ export class RegistryKeys implements CallHandler {
     }
     if (target.type !== 'member') {
       const { index } = await this.#store.read(target.token);
-      reply.fail(NOT_A_FILE, pathOf(target), index);
+      reply.fail(target.type === 'fixed' ? ROOT_IS_READ_ONLY : NOT_A_FILE, pathOf(target), index);
       return;
     }
     const { valueBytesMax } = this.#limits;
@@ -327,7 +330,7 @@ export class RegistryKeys implements CallHandler {
 
   async #delete(target: V2Target, request: V2Request, reply: KeyCall): Promise<void> {
     const { token } = target;
-    const isOurs = target.type === 'size' || target.type === 'config';
+    const isOurs = target.type === 'size' || target.type === 'fixed' || target.type === 'config';
     if (isOurs || (target.type === 'token' && !request.recursive)) {
       const { index } = await this.#store.read(token);
       reply.fail(isOurs ? ROOT_IS_READ_ONLY : NOT_A_FILE, pathOf(target), index);
@@ -378,6 +381,8 @@ function nodeOf(target: V2Target, { record }: TokenView): V2Event['node'] | null
       return tokenNode(record);
     case 'size':
       return sizeNode(record);
+    case 'fixed':
+      return fixedNode(record);
     case 'publication':
       return publicationNode(record);
     case 'config': {
@@ -424,6 +429,8 @@ function eventFrom(
       const node = publicationNode(record);
       return node !== null && node.modifiedIndex >= from ? { action: 'set', node } : null;
     }
+    case 'fixed':
+      return sizeIndex >= from ? { action: 'create', node: fixedNode(record) } : null;
     case 'config':
     case 'size':
       return sizeIndex >= from ? { action: 'create', node: sizeNode(record) } : null;

@@ -61,6 +61,10 @@ export function sizeNode(record: TokenRecord): V2Node {
   return { key: sizePath(record.token), value, modifiedIndex: index, createdIndex: index };
 }
 
+export function fixedNode(record: TokenRecord): V2Node {
+  return { ...sizeNode(record), key: `${tokenPath(record.token)}/_config/fixed`, value: 'true' };
+}
+
 /** Returns the first event for these members at or after index `from`, or null. */
 export function earliest(
   token: string,
