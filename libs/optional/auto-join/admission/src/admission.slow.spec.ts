@@ -399,6 +399,16 @@ describe('the size of a discovery token', () => {
     cluster.untilVoting(4);
   });
 
+  test.each([
+    [3, true],
+    [2, false],
+  ])('with a limit of %i, whether a removal is advised is %s', (votersMax, isAdvised) => {
+    const host = cluster.start(4, { configured: { votersMax } });
+    cluster.advance(10_000);
+    expect(host.reason).toContain('use its --name');
+    expect(host.reason?.includes('member remove')).toBe(isAdvised);
+  });
+
   test('only one of two members takes the last place', () => {
     for (const number of [4, 5]) cluster.start(number, { configured: { votersMax: 4 } });
     cluster.advance(20_000);

@@ -134,7 +134,7 @@ export class Admission {
     // A new member that died before its promotion would otherwise block all later ones.
     const replaced =
       predecessor ?? expired.find((m) => m.isLearner) ?? (isFull ? expired[0] : undefined);
-    if (isFull && replaced === undefined) return respond(wait(this.#explainFull()));
+    if (isFull && replaced === undefined) return respond(wait(this.#explainFull(request)));
     const obstacle = this.#checkDead(predecessor) ?? this.#checkLearnerLimit(replaced);
     if (obstacle !== null) respond(wait(obstacle));
     else if (replaced === undefined) this.#add({ ...request, memberId, peerURLs }, respond);
@@ -161,10 +161,13 @@ export class Admission {
     return members.filter((member) => !isPermanentLearner(member)).length + this.#reservations.size;
   }
 
-  #explainFull(): string {
+  #explainFull({ votersMax }: AddRequest): string {
+    // A cluster that has outgrown the limit is still full after a removal.
+    const orRemove =
+      this.#futureVoters() === votersMax ? ', or remove it with `conclavectl member remove`' : '';
     const replacing = this.#ports.replaceDeadMs
       ? 'It replaces a member once that has been unreachable for --replace-dead-after'
-      : 'To replace a dead member, use its --name, or remove it with `conclavectl member remove`';
+      : `To replace a dead member, use its --name${orRemove}`;
     return (
       `the discovery token is full: the cluster already has ${this.#futureVoters()} members. If this member ` +
       'is meant for another cluster, give it a new token. To add it to this one, restart it with ' +
