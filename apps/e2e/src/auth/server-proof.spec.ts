@@ -66,6 +66,20 @@ test('auth enable does not cut off a gateway of any member, and the remedy works
   await isServing(gateway);
 });
 
+test('apply changes nothing while it would cut off a gateway, and the remedy works', async () => {
+  await start({ members: 1, gateways: 1 });
+  await isServing(cluster.gateways[0] as GatewaySlot);
+  const file = join(cluster.directory, 'access.yml');
+  writeFileSync(join(cluster.directory, 'password'), 'secret');
+  writeFileSync(file, 'authentication: true\nusers: { root: { passwordFile: password }, ann: }');
+  const stderr = expect.stringMatching(/cut off the gateway g1 at 127.0.0.1.*-network-trusted/);
+  for (const flags of [['--dry-run'], []])
+    expect(await ctl(m1.clientUrl, 'apply', file, ...flags)).toMatchObject({ code: 3, stderr });
+  await restart(m1, TRUSTED);
+  await isServing(cluster.gateways[0] as GatewaySlot);
+  expect(await ctl(m1.clientUrl, 'apply', file)).toMatchObject({ code: 0 });
+});
+
 test('without proof, members serve, but a gateway is refused until it is named', async () => {
   await start({ members: 2, tls: 'per-process' });
   expect(await dryRun()).toMatchObject({ code: 0, stdout: expect.not.stringContaining('warning') });

@@ -34,7 +34,7 @@ const ONLY_ROOT: Model = {
   roles: { root: [] },
   users: { root: { roles: ['root'], password: 'old' } },
 };
-const READS = /(Get|List|Range|Status|Authenticate)$/;
+const READS = /(Get|List|Range|Status|Authenticate|Gateways)$/;
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-apply-'));
 let store: TestStore;
@@ -397,6 +397,17 @@ describe('an edited file', () => {
     expect(await apply('users: { ann: }')).toMatchObject({ code: 3, writes: 0, err });
     expect((await apply('authentication: false\nusers: { ann: }')).code).toBe(0);
   });
+});
+
+test('the advice works if a run fails before it has enabled authentication', async () => {
+  await store.load(EMPTY);
+  const text = 'authentication: true\nusers: { ann: {}, root: { passwordFile: old } }';
+  afterWrite = interruptAt(3);
+  expect((await apply(text)).err).toContain(
+    '"keepPassword: false" to these users in the file: ann.',
+  );
+  afterWrite = () => undefined;
+  expect((await apply(text.replace('{}', '{ keepPassword: false }'))).code).toBe(0);
 });
 
 test('keys are created under a rate limit, in few requests', async () => {

@@ -5,7 +5,13 @@ import type { Endpoints } from '../../shared/connection/endpoints.js';
 import { EXIT_INVALID_INPUT, ExitError, UsageError } from '../../shared/subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../../shared/subcommand/native-command.js';
 import type { AccessStep } from './access-model.js';
-import { callerOf, checkDeclaration, checkQuotas, checkRootAccess } from './check-declaration.js';
+import {
+  callerOf,
+  checkDeclaration,
+  checkGateways,
+  checkQuotas,
+  checkRootAccess,
+} from './check-declaration.js';
 import { readClusterState } from './cluster-state.js';
 import type { ClusterState, Declaration } from './declaration.js';
 import { APPLY } from './flags.js';
@@ -16,7 +22,7 @@ import {
   needsInitialRun,
   skipInitialRun,
 } from './initial-run.js';
-import { type PasswordOptions, comparePasswords } from './passwords.js';
+import { type PasswordOptions, comparePasswords, repetitionAdvice } from './passwords.js';
 import { type ChangePlan, planChanges } from './plan-changes.js';
 import { readDeclaration } from './read-declaration.js';
 import { ChangeSender, batchesOf } from './send-changes.js';
@@ -48,6 +54,7 @@ async function apply(context: NativeContext): Promise<void> {
       options.caller,
     ),
     ...(await checkRootAccess(context, wanted, plan.state)),
+    ...(await checkGateways(context, wanted, plan.state)),
     ...checkQuotas(wanted, plan.state, prunes),
   ];
   if (problems.length > 0) throw invalid(file, problems);
@@ -97,12 +104,13 @@ async function execute(
   context: NativeContext,
   file: string,
   wanted: Declaration,
-  { changes }: ChangePlan,
+  { changes, state }: Comparison,
   options: ApplyOptions,
 ): Promise<boolean> {
   const { endpoints, out } = context;
   const { isInitial } = options;
-  const sender = new ChangeSender(endpoints, ({ text }) => out.print(text));
+  const advice = repetitionAdvice(wanted, state, options);
+  const sender = new ChangeSender(endpoints, advice, ({ text }) => out.print(text));
   try {
     await (isInitial ? beginInitialRun(endpoints) : endInitialRun(endpoints));
     for (const batch of batchesOf(changes)) {

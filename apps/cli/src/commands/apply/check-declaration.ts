@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { escapeText } from '@conclave/base';
 import { MetricsText } from '@conclave/diagnostics';
 import { QUOTAS_MAX } from '@conclave/statemachine';
+import { ClusterService, InsightService, SERVER_PROOF_REMEDY } from '@conclave/wire';
 import { settingOf } from '../../shared/connection/connection-settings.js';
 import type { NativeContext } from '../../shared/subcommand/native-command.js';
 import { httpGet } from '../doctor/inspect-member.js';
@@ -94,6 +95,29 @@ export async function checkRootAccess(
   return [
     "authentication: root could not log in afterwards; add users.root.passwordFile, or connect with root's certificate to a server that has --client-cert-auth",
   ];
+}
+
+/** Finds the gateways for which `auth enable` would fail. Like that request, it skips a member that is down. */
+export async function checkGateways(
+  { endpoints }: NativeContext,
+  wanted: Declaration,
+  state: ClusterState,
+): Promise<string[]> {
+  if (wanted.authentication !== true || state.authentication) return [];
+  const { members } = await endpoints.request(ClusterService.memberList, {});
+  const responses = await Promise.all(
+    members.map(({ ID }) =>
+      endpoints.request(InsightService.gateways, { memberID: ID }).catch(() => null),
+    ),
+  );
+  const names = responses
+    .flatMap((response) => response?.gateways ?? [])
+    .filter(({ unproven }) => unproven)
+    .map(({ name, address }) => escapeText(`${name} at ${address}`));
+  return [...new Set(names)].map(
+    (name) =>
+      `authentication: it would cut off the gateway ${name}, which has not proved that it is a server: ${SERVER_PROOF_REMEDY}`,
+  );
 }
 
 /** A limit rejects new keys only if it exists both before and after the run; the higher value counts. */

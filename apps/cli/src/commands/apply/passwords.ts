@@ -55,6 +55,19 @@ export async function comparePasswords(
   return plan;
 }
 
+/** Until authentication is enabled, another run cannot check that the users of this one have no password. */
+export function repetitionAdvice(
+  { authentication, users }: Declaration,
+  state: ClusterState,
+  { isInitial }: PasswordOptions,
+): string {
+  const advice = 'run the command again for the rest';
+  const silent = [...(users ?? [])].filter(([name, user]) => name !== ROOT && isSilent(user));
+  if (!authentication || state.authentication || isInitial || silent.length === 0) return advice;
+  const names = escapeText(silent.map(([name]) => name).join(', '));
+  return `add "keepPassword: false" to these users in the file: ${names}. Then ${advice}`;
+}
+
 function isSilent({ password, keepPassword }: User): boolean {
   return password === undefined && keepPassword === undefined;
 }

@@ -48,11 +48,12 @@ export function batchesOf(changes: readonly Change[]): Change[][] {
 
 export class ChangeSender {
   #endpoints: Endpoints;
-  #advice = 'run the command again for the rest';
+  #advice: string;
   readonly #report: (change: Change) => void;
 
-  constructor(endpoints: Endpoints, report: (change: Change) => void) {
+  constructor(endpoints: Endpoints, advice: string, report: (change: Change) => void) {
     this.#endpoints = endpoints;
+    this.#advice = advice;
     this.#report = report;
   }
 

@@ -8,17 +8,14 @@
 import type { Socket } from 'node:net';
 import type { Probe } from '@conclave/base';
 import { PEER_NAME, type Tls, identityOf } from '@conclave/sockets';
+import { SERVER_PROOF_REMEDY } from '@conclave/wire';
 import type { NodeConfig } from '../config/node-config.js';
 
 type Policy = Pick<NodeConfig, 'isPeerNetworkTrusted' | 'peerTls'>;
 
 const REFUSED = 'conclave_server_unproven_peer_refused_timestamp_seconds';
 
-export const SERVER_PROOF_REMEDY =
-  'give members and gateways the certificates of `conclavectl certs init`, or name their own ' +
-  'certificates in --peer-cert-allowed-cn or --peer-cert-allowed-hostname on every member. If only ' +
-  'servers can reach the peer ports, start every member with --peer-network-trusted instead. ' +
-  'See docs/guides/operators/security.md#protect-the-peer-port';
+export { SERVER_PROOF_REMEDY };
 
 export class ServerProof {
   readonly #policy: Policy;

@@ -123,7 +123,10 @@ export class LinkNetwork implements PeerNetwork {
   }
 
   gateways(): GatewayLink[] {
-    return this.#host.gateways();
+    const unproven = new Set(this.#server.unprovenGateways);
+    return this.#host
+      .gateways()
+      .map((link) => ({ ...link, unproven: unproven.has(`${link.name} at ${link.address}`) }));
   }
 
   gatewayCertificates(): ReturnType<LinkHost['gatewayCertificates']> {

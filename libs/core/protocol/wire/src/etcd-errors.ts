@@ -68,3 +68,10 @@ export const EtcdError = {
 /** etcd has no such error: it reports success, and ignores the password. */
 export const PASSWORD_NOT_CHANGEABLE =
   'conclave: the user was created without a password; to set one, delete the user, add it again and grant its roles';
+
+/** The end of each message about a peer that has not proved that it is a server. */
+export const SERVER_PROOF_REMEDY =
+  'give members and gateways the certificates of `conclavectl certs init`, or name their own ' +
+  'certificates in --peer-cert-allowed-cn or --peer-cert-allowed-hostname on every member. If only ' +
+  'servers can reach the peer ports, start every member with --peer-network-trusted instead. ' +
+  'See docs/guides/operators/security.md#protect-the-peer-port';

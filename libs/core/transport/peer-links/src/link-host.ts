@@ -34,7 +34,10 @@ export class LinkHost {
   readonly #options: LinkOptions;
   readonly #ports: LinkHostPorts;
   readonly #links = new Set<MuxServer>();
-  readonly #gateways = new Map<MuxServer, Omit<GatewayLink, 'connectedMs'> & { sinceMs: number }>();
+  readonly #gateways = new Map<
+    MuxServer,
+    Omit<GatewayLink, 'connectedMs' | 'unproven'> & { sinceMs: number }
+  >();
   readonly #certificates = new WeakMap<MuxServer, NoticeFields>();
   /** The state that was last reported on each link. Its tables are sent again only if they change. */
   readonly #reported = new WeakMap<MuxServer, MembersFrame>();
@@ -55,7 +58,7 @@ export class LinkHost {
   }
 
   /** Lists the connected gateways. */
-  gateways(): GatewayLink[] {
+  gateways(): Omit<GatewayLink, 'unproven'>[] {
     const nowMs = this.#ports.clock.monotonicMs();
     return [...this.#gateways.values()].map(({ sinceMs, ...gateway }) => {
       return { ...gateway, connectedMs: Math.floor(nowMs - sinceMs) };

@@ -68,5 +68,5 @@ export const EventsRequest: Codec<object> = /* @__PURE__ */ compact('memberID:L1
 export const ClusterEvent: Codec<object> = /* @__PURE__ */ compact('timeMs:n1 type:i2 memberID:L3 name:s4 term:N5 peerURLs:s*6 isLearner:o7 version:s8 unclean:o9');
 export const EventsResponse: Codec<object> = /* @__PURE__ */ compact('header:m1 events:m*2', () => [ResponseHeader, ClusterEvent]);
 export const GatewaysRequest: Codec<object> = /* @__PURE__ */ compact('memberID:L1');
-export const GatewayLink: Codec<object> = /* @__PURE__ */ compact('instance:L1 name:s2 address:s3 connectedMs:N4 version:s5 commit:s6 ignoresMember:o7');
+export const GatewayLink: Codec<object> = /* @__PURE__ */ compact('instance:L1 name:s2 address:s3 connectedMs:N4 version:s5 commit:s6 ignoresMember:o7 unproven:o8');
 export const GatewaysResponse: Codec<object> = /* @__PURE__ */ compact('header:m1 gateways:m*2', () => [ResponseHeader, GatewayLink]);

@@ -463,8 +463,9 @@ export interface GatewayLink {
   version: string;
   commit: string;
   ignoresMember: boolean;
+  unproven: boolean;
 }
-export const GatewayLink: Codec<GatewayLink> = /* @__PURE__ */ tableCodec('conclave.GatewayLink', 'instance:L1 name:s2 address:s3 connectedMs:N4 version:s5 commit:s6 ignoresMember:o7');
+export const GatewayLink: Codec<GatewayLink> = /* @__PURE__ */ tableCodec('conclave.GatewayLink', 'instance:L1 name:s2 address:s3 connectedMs:N4 version:s5 commit:s6 ignoresMember:o7 unproven:o8');
 
 /** `conclave.GatewaysResponse` */
 export interface GatewaysResponse {
