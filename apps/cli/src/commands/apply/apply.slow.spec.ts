@@ -198,7 +198,10 @@ test.each(CASES)(
     if (reasons.length > 0) return;
     expect(real).toMatchObject({ code: 0, err: expect.not.stringContaining('Error') });
     await expectStore(after);
-    expect(await run()).toMatchObject({ code: 0, writes: 0 });
+    // Without authentication, a declared password cannot be checked, and is set again.
+    const repeated = await run();
+    const isRecreated = !after.authentication && repeated.out.includes('to create it again');
+    expect(repeated).toMatchObject({ code: 0, ...(!isRecreated && { writes: 0 }) });
 
     if (real.writes === 0) return;
     await store.load(before);
@@ -397,6 +400,19 @@ describe('an edited file', () => {
     expect(await apply('users: { ann: }')).toMatchObject({ code: 3, writes: 0, err });
     expect((await apply('authentication: false\nusers: { ann: }')).code).toBe(0);
   });
+});
+
+test.each([
+  ['passwordFile: new', 'new'],
+  ['keepPassword: false', null],
+  ['keepPassword: true', 'old'],
+  ['', 'old'],
+])('without authentication, "%s" leaves the password %s for later', async (field, password) => {
+  await store.load({ ...withAnn({}), authentication: false });
+  const text = `authentication: false\nusers: { ann: { ${field} } }`;
+  expect(await apply(text)).toMatchObject({ code: 0, err: '' });
+  await ctl(['auth', 'enable']);
+  await expectStore({ ...ONLY_ROOT, users: { ...ONLY_ROOT.users, ann: { roles: [], password } } });
 });
 
 test('the advice works if a run fails before it has enabled authentication', async () => {

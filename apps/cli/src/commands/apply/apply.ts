@@ -80,14 +80,14 @@ async function compare(
   options: ApplyOptions,
 ): Promise<Comparison> {
   const state = await readClusterState(endpoints, [...(wanted.keys?.keys() ?? [])]);
-  const { passwords, problems, warnings } = await comparePasswords(
+  const { passwords, problems } = await comparePasswords(
     endpoints.connection,
     wanted,
     state,
     options,
   );
   const plan = planChanges(wanted, state, { ...options, passwords });
-  for (const [name, step] of plan.interruptions) warnings.push(interruptionWarning(name, step));
+  const warnings = [...plan.interruptions].map(([name, step]) => interruptionWarning(name, step));
   return { state, problems, warnings, ...plan };
 }
 
@@ -122,7 +122,8 @@ async function execute(
     }
     if (changes.length > 0) {
       // The requests are not atomic, so another client may have interfered. Clients are free to delete keys.
-      const rest = await compare(sender.endpoints, { ...wanted, keys: undefined }, options);
+      const final = { ...options, isFinalCheck: true };
+      const rest = await compare(sender.endpoints, { ...wanted, keys: undefined }, final);
       const lines = [...rest.problems, ...rest.changes.map(({ text }) => text)];
       if (lines.length > 0)
         throw new Error(

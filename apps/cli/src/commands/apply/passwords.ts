@@ -16,12 +16,13 @@ export type PasswordAction = 'set' | 'recreate';
 export interface PasswordOptions {
   readonly isInitial: boolean;
   readonly caller: string | undefined;
+  /** The changes have been made, so a password that cannot be checked is not replaced again. */
+  readonly isFinalCheck?: boolean;
 }
 
 interface PasswordPlan {
   readonly passwords: Map<string, PasswordAction>;
   readonly problems: string[];
-  readonly warnings: string[];
 }
 
 export async function comparePasswords(
@@ -30,7 +31,7 @@ export async function comparePasswords(
   state: ClusterState,
   options: PasswordOptions,
 ): Promise<PasswordPlan> {
-  const plan: PasswordPlan = { passwords: new Map(), problems: [], warnings: [] };
+  const plan: PasswordPlan = { passwords: new Map(), problems: [] };
   // Root's password is never removed, so a file that does not mention it leaves nothing open.
   const managed = new Map(
     [...(wanted.users ?? [])].filter(
@@ -47,11 +48,11 @@ export async function comparePasswords(
   if (state.authentication) {
     const anonymous = new Endpoints({ ...connection, login: null });
     await planByLogin(plan, managed, anonymous, options).finally(() => anonymous.close());
-  } else if (wanted.authentication === true) planWithoutLogin(plan, managed, options);
-  else if (![...managed.values()].every(isSilent))
-    plan.warnings.push(
-      'the passwords of existing users are unchanged, because authentication is disabled; apply the file again once it is enabled',
-    );
+  } else if (!options.isFinalCheck) {
+    // The file need not decide about a password until it enables authentication.
+    const users = [...managed].filter(([, user]) => wanted.authentication || !isSilent(user));
+    planWithoutLogin(plan, new Map(users), options);
+  }
   return plan;
 }
 
