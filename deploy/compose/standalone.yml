@@ -21,7 +21,8 @@ x-conclave-member: &conclave-member
 services:
   conclave:
     <<: *conclave
-    command: [conclave-gateway, --listen-client-urls=http://0.0.0.0:2379, --advertise-client-urls=auto, --host-aliases=conclave, --discovery=http://conclave-discovery:2379/development]
+    command: [conclave-gateway, --listen-client-urls=http://0.0.0.0:2379, --advertise-client-urls=auto, --discovery=http://conclave-discovery:2379/development]
+    environment: { CONCLAVE_GATEWAY_HOST_ALIASES: conclave }
     ports: ['127.0.0.1:${CONCLAVE_PORT:-2379}:2379']
     depends_on: [conclave-discovery, conclave1, conclave2, conclave3]
   conclave-discovery:

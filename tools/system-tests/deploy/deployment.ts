@@ -101,10 +101,13 @@ export class Deployment {
     }
   }
 
-  async checkBootstrap(): Promise<string> {
+  /** The previous release generates no token. */
+  async checkBootstrap(isPrevious: boolean): Promise<string> {
     const discovery = this.url('127.0.0.1', Number(this.project.env['DISCOVERY_PORT']));
     const trust = this.#secrets ? { ca: this.#secrets.ca } : undefined;
-    assert.equal((await httpGet(`${discovery}/v1/clusters/conclave-compose`, trust)).status, 404);
+    const { status } = await httpGet(`${discovery}/v1/clusters/conclave-compose`, trust);
+    if (isPrevious && status === 200) return 'with the default token';
+    assert.equal(status, 404);
     const token = await this.project.compose(
       'exec',
       '-T',

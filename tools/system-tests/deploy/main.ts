@@ -39,14 +39,18 @@ async function step(title: string, body: () => Promise<string | void>): Promise<
   results.push(`${title.padEnd(24)} ${[`${time} s`, note ?? []].flat().join(', ')}`);
 }
 
-async function testScenarios(deployment: Deployment, selected: readonly string[]): Promise<void> {
+async function testScenarios(
+  deployment: Deployment,
+  selected: readonly string[],
+  isPrevious: boolean,
+): Promise<void> {
   const { ledger } = deployment;
   for (const [id, scenario] of Object.entries(IMAGE_SCENARIOS)) {
     if (selected.includes(id)) await step(id, () => scenario(deployment));
   }
   if (!selected.some((id) => id in UNDER_WRITES)) return;
   await step('up', () => deployment.start());
-  await step('bootstrap by discovery', () => deployment.checkBootstrap());
+  await step('bootstrap by discovery', () => deployment.checkBootstrap(isPrevious));
   await step('etcdctl', () => deployment.checkEtcdctl());
   for (const [id, scenario] of Object.entries(UNDER_WRITES)) {
     if (!selected.includes(id)) continue;
@@ -91,7 +95,9 @@ async function testCompose(flags: Options<typeof FLAGS>) {
       await (image ? docker('tag', image, deployment.image) : project.compose('build', '--quiet'));
       await docker('tag', upgradeImage || deployment.image, deployment.upgradeImage);
     });
-    await (observe ? testObservers(deployment) : testScenarios(deployment, selected));
+    await (observe
+      ? testObservers(deployment)
+      : testScenarios(deployment, selected, upgradeImage !== ''));
   } catch (error) {
     process.exitCode = 1;
     const logs = path.join(deployment.folder, 'logs.txt');
