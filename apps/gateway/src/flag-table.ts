@@ -74,7 +74,7 @@ export const GATEWAY_GROUPS = [
         'dry-run',
         'bool',
         false,
-        'Validate the settings and the TLS files, and exit without listening or connecting.',
+        'Validate the settings and the TLS files, and exit without listening.',
       ],
     ]),
   ],

@@ -53,6 +53,7 @@ const CLOSE_SESSIONS_MS = 500;
 /** The time to remove the keys of the `Lock` and `Campaign` calls that the shutdown has ended. */
 const LEAVE_QUEUES_MS = 2_000;
 const AUTH_STATUS_MS = 2_000;
+const DRY_RUN_ATTEMPTS = 3;
 
 /** IDs use the system's entropy for all 64 bits. Jitter needs only a seeded generator. */
 function createRandom(): { uint64(): bigint; fraction(): number } {
@@ -198,11 +199,14 @@ export class Gateway {
     return gateway;
   }
 
-  /** Queries the members without listening, and waits until one responds. */
-  static async readsAuthEnabled(config: GatewayConfig, telemetry: Telemetry): Promise<boolean> {
+  /** Queries the members without listening, and waits until one responds. A dry run gives up with null. */
+  static async readsAuthEnabled(
+    config: GatewayConfig,
+    telemetry: Telemetry,
+  ): Promise<boolean | null> {
     const gateway = new Gateway({ ...config, feed: null, accessLog: null }, telemetry, null);
     const { path, response } = AuthService.authStatus;
-    for (;;) {
+    for (let attempt = 1; ; attempt++) {
       const reply = await new Promise<Uint8Array | null>((done) =>
         callOnce(
           gateway.#core.router,
@@ -213,6 +217,7 @@ export class Gateway {
         ),
       );
       if (reply !== null) return gateway.stop().then(() => response.decode(reply).enabled);
+      if (config.dryRun && attempt === DRY_RUN_ATTEMPTS) return gateway.stop().then(() => null);
       telemetry.log('info', 'waiting for a member to report whether authentication is enabled');
       await sleep(AUTH_STATUS_MS);
     }

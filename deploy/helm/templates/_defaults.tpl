@@ -37,7 +37,8 @@ this one first.
 {{- end -}}
 {{- end -}}
 {{- if $reason -}}
-{{- fail (printf "%s; set %s. For a new cluster, use tls.enabled=true,auth.enabled=true,members.flags.%s=1h. For existing data, use the settings that it has run with: false if TLS or authentication was off, and 0 to keep all history" $reason (join ", " $unset) $flag) -}}
+{{- $secrets := ternary "" ". Each rendering generates new Secrets, which would lock you out, so also set auth.existingSecret, and tls.existingSecret or tls.certManager.issuerRef" (ne (include "conclave.seesCluster" .) "") -}}
+{{- fail (printf "%s; set %s. For a new cluster, use tls.enabled=true,auth.enabled=true,members.flags.%s=1h. For existing data, use the settings that it has run with: false if TLS or authentication was off, and 0 to keep all history%s" $reason (join ", " $unset) $flag $secrets) -}}
 {{- end -}}
 {{- range list "tls" "auth" -}}
 {{- if has (printf "%s.enabled" .) $unset }}{{ $_ := set (get $.Values .) "enabled" (get $defaults .) }}{{ end -}}

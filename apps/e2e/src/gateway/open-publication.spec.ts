@@ -23,4 +23,11 @@ test('a gateway is published beyond loopback only with authentication, or with t
   await conclavectl(clientUrl, ['user', 'add', 'root:secret']);
   expect(await conclavectl(clientUrl, ['auth', 'enable'])).toMatchObject({ code: 0 });
   expect(await preview(published)).toMatchObject({ code: 0 });
+
+  // An update that enables TLS previews the gateways before any member has it.
+  await cluster.members[0]?.process.stop();
+  expect(await preview(published)).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/^plan: wait/),
+  });
 });

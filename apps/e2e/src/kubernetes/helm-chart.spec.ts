@@ -259,6 +259,7 @@ withHelm(
     const error = async (values: object) => (await runHelm(values, 'template', 'kv', CHART)).stderr;
     const retention = 'members.flags.auto-compaction-retention.';
     expect(await error({})).toContain(`set tls.enabled, auth.enabled, ${retention}`);
+    expect(await error({})).toContain('also set auth.existingSecret');
     expect(await error({ tls: { enabled: false }, auth: { enabled: false } })).toContain(
       `; set ${retention}`,
     );
