@@ -100,7 +100,9 @@ test('accepts a binary key file, and rejects a short or missing one', () => {
   const binary = Buffer.from(Array.from({ length: 32 }, (_, i) => i));
   expect(keyOf(binary)[0].bytes).toEqual(binary);
   for (const content of ['', 'password\n']) expect(() => keyOf(content)).toThrow('openssl rand');
-  expect(() => readBackupKey(path.join(tmpdir(), 'absent'))).toThrow(/absent.*no such file/);
+  expect(() => readBackupKey(path.join(tmpdir(), 'absent'))).toThrow(
+    /file: ENOENT: no such file or directory;/,
+  );
 });
 
 describe('a key file as an editor saves it', () => {
