@@ -39,7 +39,7 @@ export class TestHost {
       ([, value]) => !/\$/.test(`${value}`),
     );
     const env = {
-      ...(Object.fromEntries(fixed) as Record<string, string>),
+      ...Object.fromEntries(fixed.map(([name, value]) => [name, `${value}`])),
       CONCLAVE_DATA_DIR: this.at('data'),
       CONCLAVE_DISCOVERY: /^CONCLAVE_DISCOVERY=(.*)$/m.exec(this.read('project/.env'))?.[1],
       CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: `https://${address}:2380`,
