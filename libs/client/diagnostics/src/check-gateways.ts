@@ -70,7 +70,7 @@ function checkServerProof({ members, authEnabled, nowMs }: ClusterFacts): Findin
     why: 'with authentication, gateways and members that join automatically must prove that they are servers',
     cure: restart(
       'use the certificates of `conclavectl certs init`, or set --peer-cert-allowed-cn on the members; if only servers can ' +
-        'reach the peer ports, set --peer-network-trusted instead (see docs/guides/operators/security.md#protect-the-peer-port)',
+        'reach the peer ports, set CONCLAVE_PEER_NETWORK_TRUSTED=true instead (see docs/guides/operators/security.md#protect-the-peer-port)',
     ),
   } as const;
   if (refusing.length > 0) {
@@ -84,7 +84,7 @@ function checkServerProof({ members, authEnabled, nowMs }: ClusterFacts): Findin
   if (authEnabled !== true || older.length === 0) return [];
   const names = listOf(older.map(memberDisplayName));
   if (older.some((one) => gatewaysOf(one) && one.member.peerURLs.some(isPlaintext))) {
-    const what = `after the upgrade, ${names} will refuse the gateways, which connect without TLS`;
+    const what = `after the upgrade, ${names} will refuse the gateways, which connect without TLS, unless the peer network is trusted; that setting shows only after the upgrade`;
     return [{ ...finding, level: 'warning', what }];
   }
   const what = `after the upgrade, ${names} may refuse gateways and automatic joins; \`conclave-node --dry-run\` of the new release checks that`;
