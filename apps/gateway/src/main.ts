@@ -19,16 +19,11 @@ import { refuseOpenPublication } from './open-publication.js';
 const CLOSE_MS_MAX = 2_500;
 
 /** Throws if a TLS file cannot be used. */
-function dryRun(
-  config: GatewayConfig,
-  lifecycle: ProcessLifecycle,
-  isChecked: boolean,
-): Promise<never> {
+function dryRun(config: GatewayConfig, lifecycle: ProcessLifecycle): Promise<never> {
   new GatewayTls(config, lifecycle.telemetry).refresh();
   tokenClients(config.discovery);
-  const waiting = 'plan: wait\nreason: no member has reported whether authentication is enabled';
-  writeSync(1, `${isChecked ? 'The settings are valid, and the gateway would start.' : waiting}\n`);
-  lifecycle.scheduleExit(isChecked ? 0 : 1, 0);
+  writeSync(1, 'The settings are valid, and the gateway would start.\n');
+  lifecycle.scheduleExit(0, 0);
   return new Promise(() => undefined);
 }
 
@@ -42,8 +37,8 @@ runService<GatewayConfig>({
   catalogue: GATEWAY_CATALOGUE,
   startExport: exportOverOtlp,
   async start(config, lifecycle, tracer) {
-    const isChecked = await refuseOpenPublication(config, process.env, lifecycle.telemetry);
-    if (config.dryRun) return dryRun(config, lifecycle, isChecked);
+    await refuseOpenPublication(config, process.env, lifecycle.telemetry);
+    if (config.dryRun) return dryRun(config, lifecycle);
     applyMemoryBudget(config.memoryLimit, config.memory, lifecycle.telemetry);
     const gateway = await Gateway.start(config, lifecycle.telemetry, tracer);
     lifecycle.onShutdown(() => gateway.stop());

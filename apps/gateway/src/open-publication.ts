@@ -4,21 +4,16 @@ import type { Telemetry } from '@conclave/telemetry';
 import type { GatewayConfig } from './config.js';
 import { Gateway } from './gateway.js';
 
-/**
- * Throws unless clients need a certificate or a login. Only the members know the latter, so a dry run
- * resolves to false if none responds.
- */
+/** Throws unless clients need a certificate or a login. Only the members know the latter. */
 export async function refuseOpenPublication(
   config: GatewayConfig,
   env: Environment,
   telemetry: Telemetry,
-): Promise<boolean> {
+): Promise<void> {
   const refusal = publicationRefusal(env);
   const needsCertificate =
     config.clientTls?.clientCertAuth === true &&
     config.listenClientUrls.every((url) => url.startsWith('https:'));
-  if (refusal === null || needsCertificate) return true;
-  const isEnabled = await Gateway.readsAuthEnabled(config, telemetry);
-  if (isEnabled === false) throw new Error(refusal);
-  return isEnabled !== null;
+  if (refusal === null || needsCertificate) return;
+  if (!(await Gateway.readsAuthEnabled(config, telemetry))) throw new Error(refusal);
 }

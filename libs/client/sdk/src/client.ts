@@ -1,4 +1,4 @@
-import { type Channel, type Metadata, hideSecrets } from '@conclave/base';
+import type { Channel, Metadata } from '@conclave/base';
 import { AuthService, type MethodDescriptor, WatchCreateRequest } from '@conclave/wire';
 import { Auth } from './admin/auth.js';
 import { Cluster } from './admin/cluster.js';
@@ -429,7 +429,8 @@ const ENDPOINT = /^(https?:\/\/[^/?#\s]+|wss?:\/\/[^?#\s]+)$/;
 function parseEndpoints(input: string | readonly string[], scheme: string): string[] {
   const texts = (typeof input === 'string' ? input.split(',') : input).map((text) => text.trim());
   if (texts.length === 0) throw new ClientError('invalid-argument', 'endpoints must not be empty');
-  if (texts.some((text) => hideSecrets(text, [text]) !== text)) {
+  // The path of a Unix socket may contain an `@`.
+  if (texts.some((text) => /(?:^|,)(?!\s*unixs?:)[^,]*@/i.test(text))) {
     throw new ClientError(
       'invalid-argument',
       'an endpoint must not contain credentials; use the option "user"',
