@@ -15,5 +15,12 @@ export async function refuseOpenPublication(
     config.clientTls?.clientCertAuth === true &&
     config.listenClientUrls.every((url) => url.startsWith('https:'));
   if (refusal === null || needsCertificate) return;
-  if (!(await Gateway.readsAuthEnabled(config, telemetry))) throw new Error(refusal);
+  const isEnabled = await Gateway.readsAuthEnabled(config, telemetry);
+  if (isEnabled === false) throw new Error(refusal);
+  if (isEnabled === null) {
+    throw new Error(
+      'the gateway is published beyond loopback, and no member has reported whether authentication is enabled. ' +
+        'If this update enables TLS, set PUBLISH_WITHOUT_AUTH=true until TLS is required',
+    );
+  }
 }

@@ -28,6 +28,6 @@ test('a gateway is published beyond loopback only with authentication, or with t
   await cluster.members[0]?.process.stop();
   expect(await preview(published)).toMatchObject({
     code: 1,
-    stdout: expect.stringMatching(/^plan: wait/),
+    stderr: expect.stringContaining('no member has reported'),
   });
 });
