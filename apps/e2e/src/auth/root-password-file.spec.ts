@@ -35,11 +35,16 @@ test('members that start together create root once, and a changed file must matc
   expect(await read(member.clientUrl, '--user=root:first secret')).toBe('ok');
 
   writeFileSync(file, 'second secret');
-  await member.process.stop();
   const dryRun = [...memberAddressFlags(member), ...flags, '--dry-run'];
   expect(await runApp('node', dryRun)).toMatchObject({
     code: 1,
     stderr: expect.stringContaining('has changed'),
+  });
+  await member.process.stop();
+  // A stopped member cannot tell whether it has missed a `user passwd`.
+  expect(await runApp('node', dryRun)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('will refuse to start unless'),
   });
   cluster.startMember(member);
   await until('the member exits', () => member.process.exit !== null);

@@ -70,7 +70,7 @@ function checkServerProof({ members, authEnabled, nowMs }: ClusterFacts): Findin
     why: 'with authentication, gateways and members that join automatically must prove that they are servers',
     cure: restart(
       'use the certificates of `conclavectl certs init`, or set --peer-cert-allowed-cn on the members; if only servers can ' +
-        'reach the peer ports, set CONCLAVE_PEER_NETWORK_TRUSTED=true instead (see docs/guides/operators/security.md#protect-the-peer-port)',
+        'reach the peer ports, set CONCLAVE_PEER_NETWORK_TRUSTED=true, or its key in a config file, instead (see docs/guides/operators/security.md#protect-the-peer-port)',
     ),
   } as const;
   if (refusing.length > 0) {

@@ -86,7 +86,7 @@ test('all errors are reported at once, each with its path', () => {
     'roles.a.permissions[1]: rangeEnd must be greater than key',
     expect.stringMatching(/^users\.ann: unknown field "password"; .*passwordFile/),
     'users.ann.roles: must be a list',
-    'users.bob.passwordFile: no such file; give the path of a file that contains the password',
+    'users.bob.passwordFile: ENOENT: no such file or directory; the value must be the path of a readable file',
     'users.cat.passwordFile: the password in empty must have 1 to 72 bytes, got 0',
     'quotas.a/.bytes: must be a size such as 512MiB, got "lots"',
     'quotas.a/.keys: must be a positive integer, got "0"',

@@ -9,13 +9,14 @@ import {
   fromByteString,
   invisibleCharacterIn,
   parseBytes,
+  secretFileError,
   secretText,
   toByteString,
 } from '@conclave/base';
 import { nearest } from '@conclave/process';
 import { QUOTA_PREFIX_BYTES_MAX } from '@conclave/wire';
 import { Document, visit } from 'yaml';
-import { describeFileError, failureText } from '../../shared/subcommand/errors.js';
+import { failureText } from '../../shared/subcommand/errors.js';
 import {
   ACCESS,
   type Declaration,
@@ -186,14 +187,7 @@ class Reader {
         `the password in ${file} must have 1 to ${PASSWORD_BYTES_MAX} bytes, got ${length}`,
       );
     } catch (error) {
-      // The value may be the password itself.
-      const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
-      return this.#fail(
-        at,
-        isMissing
-          ? 'no such file; give the path of a file that contains the password'
-          : describeFileError(error),
-      );
+      return this.#fail(at, secretFileError(error));
     }
   }
 

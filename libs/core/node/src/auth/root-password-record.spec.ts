@@ -47,19 +47,19 @@ function start(file: string, stored: string, local = stored): Promise<void> {
 test('a changed file that root does not match is refused at every start, and in a dry run', async () => {
   await expect(start('second', 'first')).rejects.toThrow(/\/secret has changed.*user passwd root/);
   expect(fs.readFileSync(record, 'utf8')).toBe(SAVED);
-  const preview = (file: string, stored: string) =>
-    previewRootPassword(
+  const preview = (file: string, stored: string, mayBeBehind = false) => {
+    const data = { auth: { isEnabled: true, rootHash: encodeUtf8(stored) }, mayBeBehind };
+    return previewRootPassword(
       file,
       { ...SOURCE, dataDir },
-      encodeUtf8(stored),
+      data,
       PASSWORDS as unknown as Passwords,
     );
+  };
   await expect(preview('second', 'first')).rejects.toThrow('/secret has changed');
-  await Promise.all([
-    preview('first', 'other'),
-    preview('second', 'second'),
-    preview('second', ''),
-  ]);
+  expect(await preview('second', 'first', true)).toHaveLength(1);
+  const accepted = [preview('first', 'other'), preview('second', 'second'), preview('second', '')];
+  expect(await Promise.all(accepted)).toEqual([[], [], []]);
 });
 
 test.each([

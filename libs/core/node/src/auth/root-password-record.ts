@@ -11,6 +11,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '@conclave/auth';
 import { type Passwords, type Probe, decodeUtf8 } from '@conclave/base';
+import type { Startup } from '@conclave/member';
+import type { Plan } from '@conclave/recovery';
 import type { ReplicaView } from '@conclave/replica';
 import { withDirectoryNames } from '@conclave/storage';
 import { writeFileDurablySync } from '@conclave/storage/files';
@@ -68,16 +70,19 @@ export async function checkRootPassword(
 const ADVICE =
   'set the new one with `conclavectl user passwd root`. If no member is running, first start them with the previous password, or without this setting';
 
-/** For `--dry-run`. Rejects as a start would, unless the member has missed a `user passwd`. */
+/** For `--dry-run`. Rejects as a start would, but only warns if the member may have missed a `user passwd`. */
 export async function previewRootPassword(
   password: string,
   config: Source & Pick<NodeConfig, 'dataDir'>,
-  rootHash: Uint8Array | undefined,
+  { auth, mayBeBehind }: Pick<Startup, 'auth' | 'mayBeBehind'>,
   passwords: Passwords,
-): Promise<void> {
-  if (!rootHash?.length || compareWithRecord(password, join(config.dataDir, 'member')) !== 'other')
-    return;
-  if (!(await matches(password, rootHash, passwords))) throw changedError(config);
+): Promise<NonNullable<Plan['warnings']>> {
+  const isChanged = compareWithRecord(password, join(config.dataDir, 'member')) === 'other';
+  if (!isChanged || !auth?.rootHash.length || (await matches(password, auth.rootHash, passwords)))
+    return [];
+  if (!mayBeBehind) throw changedError(config);
+  const message = `${nameOf(config)} has changed, so the member will refuse to start unless root has the new password`;
+  return [{ message, advice: ADVICE }];
 }
 
 function changedError(source: Source): Error {

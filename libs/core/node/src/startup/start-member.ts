@@ -50,13 +50,15 @@ export function planStart(
     const hasAuth = startup.auth?.isEnabled === true || enablesAuth(config);
     if (plan.type === 'continue' && !hasAuth && config.authenticationRefusal !== null)
       throw new Error(`authentication is off: ${config.authenticationRefusal}`);
-    if (plan.type === 'continue' && password !== null) {
-      const passwords = new BcryptPasswords({ cost: config.auth.bcryptCost }, telemetry);
-      await previewRootPassword(password, config, startup.auth?.rootHash, passwords);
-    }
+    const passwords = new BcryptPasswords({ cost: config.auth.bcryptCost }, telemetry);
+    const rootWarnings =
+      plan.type === 'continue' && password !== null
+        ? await previewRootPassword(password, config, startup, passwords)
+        : [];
     const refusesServers = hasAuth && !acceptsOwnProof(config, peerTls);
     const message = 'with authentication, this member will refuse gateways and automatic joins';
     const warnings = [
+      ...rootWarnings,
       ...(plan.warnings ?? []),
       ...(refusesServers ? [{ message, advice: SERVER_PROOF_REMEDY }] : []),
     ];

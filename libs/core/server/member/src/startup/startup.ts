@@ -95,6 +95,12 @@ export class Startup {
     return this.#observer.contents?.auth?.();
   }
 
+  /** Whether the other members may have committed changes since this data was last used. */
+  get mayBeBehind(): boolean {
+    const { data, contents } = this.#observer;
+    return data.type === 'member' && data.isInUse !== true && (contents?.members.length ?? 0) > 1;
+  }
+
   /** What this process reports to its peers and to `conclavectl doctor` while it waits. */
   get status(): RecoveryStatus {
     const { facts } = this.#observer;

@@ -1,9 +1,10 @@
 /** What a dry run needs to know about authentication. A request in the log is assumed to be permitted. */
 import { ROOT, decodePasswordHash } from '@conclave/auth';
-import { type EngineRow, equalBytes } from '@conclave/base';
+import { EMPTY_BYTES, type EngineRow, equalBytes } from '@conclave/base';
 import {
   AuthUserAddRequest,
   AuthUserChangePasswordRequest,
+  AuthUserDeleteRequest,
   RequestField,
   User,
   decodeInternalRaftRequest,
@@ -29,6 +30,11 @@ export function readAuthRow(auth: AuthSummary, { key, value }: EngineRow): null 
 export function authUpdateOf(field: number, data: Uint8Array): AuthUpdate | null {
   if (field === RequestField.AUTH_ENABLE || field === RequestField.AUTH_DISABLE)
     return (auth) => void (auth.isEnabled = field === RequestField.AUTH_ENABLE);
+  if (field === RequestField.AUTH_USER_DELETE) {
+    if (AuthUserDeleteRequest.decode(decodeInternalRaftRequest(data).body).name !== ROOT)
+      return null;
+    return (auth) => void (auth.rootHash = auth.isEnabled ? auth.rootHash : EMPTY_BYTES);
+  }
   const isAdded = field === RequestField.AUTH_USER_ADD;
   if (!isAdded && field !== RequestField.AUTH_USER_CHANGE_PASSWORD) return null;
   const codec = isAdded ? AuthUserAddRequest : AuthUserChangePasswordRequest;
