@@ -55,11 +55,11 @@ export const ACCESS_UNIT: Mutant[] = [
   },
   {
     id: '602',
-    what: 'the origin guard admits a token if it cannot read the authentication status',
-    tests: 'http/http-guard',
-    file: 'libs/core/transport/client-endpoints/src/client-endpoints.ts',
-    find: 'status.ok && status.enabled',
-    replace: '!status.ok || status.enabled',
+    what: 'the host check admits any name on a loopback listener',
+    tests: 'http/host-check',
+    file: 'libs/core/transport/client-endpoints/src/http/host-check.ts',
+    find: 'this.#boundPorts.has(localPort)',
+    replace: 'false',
   },
   {
     id: '603',

@@ -175,6 +175,6 @@ export const ROUTE_CREATIONS: Rows = {
   '/v2/stats': [LOGINS],
   '/debug/top': [TOP_WAITERS],
   '/debug/pprof': [PROFILES],
-  ...nothing('/api', '/console', '/debug/vars', '/metrics', '/version'),
+  ...nothing('/api', '/console', '/debug/recovery', '/debug/vars', '/metrics', '/version'),
   ...nothing('/health', '/livez', '/readyz'),
 };

@@ -170,7 +170,7 @@ test('an existing stack keeps its discovery token', () => {
 });
 
 test.each([
-  [{ STACK_PUBLISH_ADDRESS: '127.0.0.2' }, false],
+  [{ STACK_PUBLISH_ADDRESS: '127.1.0.1' }, false],
   [{ STACK_PUBLISH_ADDRESS: '[::1]' }, false],
   [{ STACK_PUBLISH_ADDRESS: '[::]' }, true],
   [{ CONCLAVE_RESTORE_FROM: '' }, true],

@@ -115,8 +115,11 @@ export function readState(
         reader.get([PROGRESS_KEY], (failure, [progress]) => {
           if (failure !== null) return reject(new ConclaveError(failure.code, failure.message));
           if (progress) return reject(new ConclaveError('missing', 'the snapshot is incomplete'));
-          readStateSummary(reader, (error, state) =>
-            state ? resolve(state) : reject(new Error(`cannot load the state: ${error}`)),
+          readStateSummary(
+            reader,
+            (error, state) =>
+              state ? resolve(state) : reject(new Error(`cannot load the state: ${error}`)),
+            true,
           );
         });
       }),

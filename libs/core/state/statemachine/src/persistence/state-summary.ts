@@ -37,7 +37,8 @@ export interface StateSummary extends StateMeta {
   readonly epochs: readonly Epoch[];
   readonly archiveId: bigint;
   readonly upgrade: UpgradeSummary;
-  readonly auth: AuthSummary;
+  /** Read only on request, because a start does not need it. */
+  readonly auth: AuthSummary | undefined;
   isRemoved(id: bigint): boolean;
   /** Updates `members`, `upgrade` and `auth` with the next log entry. */
   follow(entry: Entry): void;
@@ -96,6 +97,7 @@ function followMembers(
 export function readStateSummary(
   reader: EngineReader,
   done: (failure: string | null, summary: StateSummary | null) => void,
+  readsAuth = false,
 ): void {
   const membership = new Membership();
   const timeline = new AppliedTimeline();
@@ -133,16 +135,9 @@ export function readStateSummary(
   readStateMeta(reader, (failure, meta) => {
     if (meta === null) return done(failure, null);
     upgrade.feature = meta.feature;
-    const kinds = [
-      RowKind.META,
-      RowKind.MEMBER,
-      RowKind.REMOVED,
-      RowKind.EPOCH,
-      RowKind.TIMELINE,
-      RowKind.AUTH,
-      RowKind.USER,
-    ];
-    scanRows(reader, kinds, visit, (error) => {
+    const kinds = [RowKind.META, RowKind.MEMBER, RowKind.REMOVED, RowKind.EPOCH, RowKind.TIMELINE];
+    const authKinds = readsAuth ? [RowKind.AUTH, RowKind.USER] : [];
+    scanRows(reader, [...kinds, ...authKinds], visit, (error) => {
       if (error !== null) return done(error, null);
       done(null, {
         ...meta,
@@ -151,7 +146,7 @@ export function readStateSummary(
         isRemoved: (id) => membership.isRemoved(id),
         epochs: timeline.epochs,
         archiveId: archive.view.archiveId,
-        auth,
+        auth: readsAuth ? auth : undefined,
         get members() {
           return membership.members;
         },
