@@ -20,7 +20,7 @@ export async function refuseOpenPublication(
   if (isEnabled === null) {
     throw new Error(
       'the gateway is published beyond loopback, and no member has reported whether authentication is enabled. ' +
-        'If this update enables TLS, set PUBLISH_WITHOUT_AUTH=true until TLS is required',
+        'If this update enables TLS, set PUBLISH_WITHOUT_AUTH=true until TLS is required; otherwise, check that the members are healthy and accept this gateway',
     );
   }
 }

@@ -429,8 +429,8 @@ const ENDPOINT = /^(https?:\/\/[^/?#\s]+|wss?:\/\/[^?#\s]+)$/;
 function parseEndpoints(input: string | readonly string[], scheme: string): string[] {
   const texts = (typeof input === 'string' ? input.split(',') : input).map((text) => text.trim());
   if (texts.length === 0) throw new ClientError('invalid-argument', 'endpoints must not be empty');
-  // The path of a Unix socket may contain an `@`.
-  if (texts.some((text) => /(?:^|,)(?!\s*unixs?:)[^,]*@/i.test(text))) {
+  // Only the path of a WebSocket URL may contain an `@`.
+  if (texts.some((text) => /^(?!wss?:\/\/[\w.-]+(?::\d+)?\/).*@/is.test(text))) {
     throw new ClientError(
       'invalid-argument',
       'an endpoint must not contain credentials; use the option "user"',

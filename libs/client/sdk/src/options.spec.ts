@@ -298,8 +298,15 @@ describe('with the option "tls"', () => {
   });
 });
 
-test('an endpoint with a password is rejected without printing it', () => {
-  expect(() => new Client('http://ann:secret@a:1')).toThrow(
-    /^an endpoint must not contain credentials; use the option "user"$/,
-  );
+test('the path of a WebSocket endpoint may contain an @', () => {
+  expect(() => new Client('wss://a/@team/conclave/calls').close()).not.toThrow();
 });
+
+test.each(['http', 'wss', 'unix'])(
+  'a %s endpoint with a password is rejected without printing it',
+  (scheme) => {
+    expect(() => new Client(`${scheme}://ann:secret@a:1`)).toThrow(
+      /^an endpoint must not contain credentials; use the option "user"$/,
+    );
+  },
+);
