@@ -102,5 +102,6 @@ test('no error has the password of a URL, or a token', () => {
     const loaded = loadConfig([arg], {});
     return loaded.type === 'error' ? loaded.text : [];
   });
+  expect(errors).not.toEqual([]);
   expect(errors.filter((text) => text.includes('hunter2'))).toEqual([]);
 });

@@ -247,5 +247,6 @@ test('no error has the password of a URL', () => {
   const errors = GATEWAY_FLAGS.map(({ name }) =>
     refusal({}, [`--${name}=x://user:hunter2,hunter2@host`]),
   );
+  expect(errors.join()).toContain('...@host');
   expect(errors.filter((text) => text.includes('hunter2'))).toEqual([]);
 });

@@ -106,6 +106,7 @@ export class Deployment {
     const discovery = this.url('127.0.0.1', Number(this.project.env['DISCOVERY_PORT']));
     const trust = this.#secrets ? { ca: this.#secrets.ca } : undefined;
     const { status } = await httpGet(`${discovery}/v1/clusters/conclave-compose`, trust);
+    assert.equal((await this.project.members('node1')).length, NODES.length);
     if (isPrevious && status === 200) return 'with the default token';
     assert.equal(status, 404);
     const token = await this.project.compose(
@@ -117,7 +118,6 @@ export class Deployment {
     );
     const { body } = await httpGet(`${discovery}/v1/clusters/${token}`, trust);
     const { members, size } = JSON.parse(body) as { members: unknown[]; size: number };
-    assert.equal((await this.project.members('node1')).length, NODES.length);
     return `${members.length} of ${size} registered`;
   }
 

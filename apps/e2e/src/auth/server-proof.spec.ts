@@ -155,7 +155,7 @@ test('a migration that enables authentication does not cut off a gateway', async
       'the switch',
       async () => (await runApp('cli', migrate.toSpliced(1, 0, 'switch'))).code === 0,
     );
-    await copy;
+    expect(await copy).toMatchObject({ code: 0 });
     await isServing(cluster.gateways[0] as GatewaySlot);
   } finally {
     await source.stop();

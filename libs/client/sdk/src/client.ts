@@ -430,7 +430,11 @@ function parseEndpoints(input: string | readonly string[], scheme: string): stri
   const texts = (typeof input === 'string' ? input.split(',') : input).map((text) => text.trim());
   if (texts.length === 0) throw new ClientError('invalid-argument', 'endpoints must not be empty');
   // Only the path of a WebSocket URL may contain an `@`.
-  if (texts.some((text) => /^(?!wss?:\/\/[\w.-]+(?::\d+)?\/).*@/is.test(text))) {
+  if (
+    texts.some((text) =>
+      /^(?!wss?:\/\/(?:[\w.-]+|\[[\da-f:.]+\])(?::\d+)?\/[^,]*$).*@/is.test(text),
+    )
+  ) {
     throw new ClientError(
       'invalid-argument',
       'an endpoint must not contain credentials; use the option "user"',

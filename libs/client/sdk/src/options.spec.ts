@@ -299,7 +299,9 @@ describe('with the option "tls"', () => {
 });
 
 test('the path of a WebSocket endpoint may contain an @', () => {
-  expect(() => new Client('wss://a/@team/conclave/calls').close()).not.toThrow();
+  expect(() => new Client('wss://a/@team/calls,wss://[::1]:1/@team/calls').close()).not.toThrow();
+  const endpoints = ['wss://a/calls,wss://ann:secret@b/calls'];
+  expect(() => new Client({ endpoints })).toThrow('must not contain credentials');
 });
 
 test.each(['http', 'wss', 'unix'])(

@@ -40,7 +40,9 @@ test.each([{}, ENDPOINTS])('with %j, an unreachable cluster is an error', async 
 
 test.each(['user-root.key', 'user-root.crt'])('a missing %s is an error', async (name) => {
   fs.rmSync(at(name));
-  expect((await revoke(asRoot())).code).not.toBe(0);
+  const { code, err } = await revoke(asRoot());
+  expect(code).not.toBe(0);
+  expect(err).toContain(name);
 });
 
 test('--list-only ignores the variables, and rejects a connection flag', async () => {

@@ -6,11 +6,10 @@ import { escapeText, hexId } from '@conclave/base';
 import { sendBody } from '@conclave/client-endpoints';
 import type { KnownPeer } from '@conclave/recovery';
 import type { Http1Handler } from '@conclave/sockets';
-import type { MemberSurvey } from '@conclave/wire';
+import { type MemberSurvey, SERVER_PROOF_REMEDY } from '@conclave/wire';
 import type { NodeContext } from '../node-context.js';
 import type { LinkNetwork } from '../peers/peer-network.js';
 import { requestPeer } from '../peers/peer-request.js';
-import { SERVER_PROOF_REMEDY } from './server-proof.js';
 
 const PATH = '/members/survey';
 /** Shorter than the default timeout of `conclavectl`. */

@@ -30,7 +30,7 @@ export interface RootPasswordPorts {
   readonly probe: Probe;
 }
 
-/** `directory` is the member's `member`. Rejects with an error for the operator. */
+/** `directory` is `member` in the data directory. Rejects with an error for the operator. */
 export async function checkRootPassword(
   password: string,
   source: Source,

@@ -15,8 +15,6 @@ type Policy = Pick<NodeConfig, 'isPeerNetworkTrusted' | 'peerTls'>;
 
 const REFUSED = 'conclave_server_unproven_peer_refused_timestamp_seconds';
 
-export { SERVER_PROOF_REMEDY };
-
 export class ServerProof {
   readonly #policy: Policy;
   readonly #probe: Probe;

@@ -1,6 +1,6 @@
 /**
  * Checks the Host header against DNS rebinding (CVE-2018-5702). A page whose own name resolves to the
- * server's address has the server's origin, so only that name gives it away.
+ * server's address has the server's origin, so only the Host header identifies it.
  *
  * Such a page has no credentials, and cannot pass a TLS handshake. The default check therefore applies
  * only to plaintext HTTP/1 while authentication is off. It is limited to loopback listeners, because

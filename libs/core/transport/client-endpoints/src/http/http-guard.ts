@@ -1,5 +1,5 @@
 /**
- * Runs before every endpoint of a client port, and keeps the pages of other sites out.
+ * Runs before every endpoint of a client port, and rejects the pages of other sites.
  *
  * A browser sends the requests of any page, to loopback addresses too, and attaches client certificates
  * and cookies. A page is served only if it has the server's origin, or one that `--cors` lists by name.
