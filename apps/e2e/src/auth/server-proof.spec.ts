@@ -150,12 +150,8 @@ test('a migration that enables authentication does not cut off a gateway', async
       stderr: expect.stringContaining('would cut off the gateway g1'),
     });
     await restart(m1, TRUSTED);
-    const copy = runApp('cli', migrate);
-    await until(
-      'the switch',
-      async () => (await runApp('cli', migrate.toSpliced(1, 0, 'switch'))).code === 0,
-    );
-    expect(await copy).toMatchObject({ code: 0 });
+    const switched = await runApp('cli', migrate.toSpliced(1, 0, 'switch'));
+    expect(switched).toMatchObject({ code: 0, stderr: '' });
     await isServing(cluster.gateways[0] as GatewaySlot);
   } finally {
     await source.stop();
