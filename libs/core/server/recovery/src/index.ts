@@ -55,6 +55,7 @@ export {
   type RecoveryStatus,
   decodeRecoveryStatus,
 } from './formats/recovery-status.js';
+export type { BackupFacts } from './member/backup-facts.js';
 export { type Contents, readContents } from './member/contents.js';
 export {
   consent,
@@ -74,7 +75,6 @@ export { withRequest } from './member/decide-request.js';
 export { createdWith, joinedClusterCreatedWith, restoreFlags } from './member/decide-restore.js';
 export { decideStart, problemOf } from './member/decide.js';
 export {
-  type BackupFacts,
   type ConfiguredMember,
   type ConfiguredMembers,
   type DataFacts,

@@ -19,11 +19,12 @@ import {
   wait,
 } from '../formats/join-messages.js';
 import type { UnusableData } from '../formats/join-record.js';
+import { isProblem } from './backup-facts.js';
 import { bootstrapAdvice } from './bootstrap-advice.js';
-import { chooseSource, newCluster } from './decide-first-start.js';
+import { chooseSource, newCluster } from './choose-source.js';
 import { predatesRestore, restoreFlags, waitForRestores } from './decide-restore.js';
 import { checkOlderLeader } from './decide-upgrade.js';
-import { NO_RESPONSE, type StartFacts, type StartFlags, isProblem, isUnknown } from './facts.js';
+import { NO_RESPONSE, type StartFacts, type StartFlags, isUnknown } from './facts.js';
 import { findPredecessor, sharesUrl, stillRunning } from './join-rule.js';
 import { type Decision, observe, refuse, waitToJoin, warn } from './plan.js';
 

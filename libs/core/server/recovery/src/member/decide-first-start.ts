@@ -4,20 +4,13 @@
  */
 import { hexId } from '@conclave/base';
 import type { KnownPeer } from '../formats/identities.js';
-import type { BootstrapDecision } from '../formats/join-messages.js';
+import { isProblem } from './backup-facts.js';
+import { chooseSource, newCluster } from './choose-source.js';
 import { waitForRestores } from './decide-restore.js';
 import { checkJoinedFeature } from './decide-upgrade.js';
-import {
-  type BackupFacts,
-  type PeerCopy,
-  type StartFacts,
-  type StartFlags,
-  isProblem,
-  isUnknown,
-  reportsOf,
-} from './facts.js';
+import { type PeerCopy, type StartFacts, isUnknown, reportsOf } from './facts.js';
 import { sharesUrl } from './join-rule.js';
-import { type Decision, type NewMember, type Plan, observe, refuse, waitToJoin } from './plan.js';
+import { type Decision, observe, refuse, waitToJoin } from './plan.js';
 
 export function decideFirstStart(facts: StartFacts): Decision {
   const { flags, configured, peers, backups } = facts;
@@ -112,51 +105,6 @@ function wiped(id: bigint, peerUrl: string): string {
     'before. If its volume is missing, mount it and restart the member instead. Otherwise, run ' +
     '`conclavectl recover rejoin`'
   );
-}
-
-/**
- * Returns the point from which a new cluster starts, null if it starts empty, or why it must not start
- * (ADR 21). An archive at `--backup-url` shows that the cluster has existed.
- */
-export function chooseSource(
-  { flags: { backupUrl, restore }, data }: StartFacts,
-  { isBackupUsed, point }: BackupFacts,
-): BackupFacts['point'] {
-  if (isBackupUsed && restore?.isBackupUrl !== true) {
-    const problem =
-      `--backup-url ${backupUrl} holds the backup of an existing cluster. If this member's volume ` +
-      'is missing, mount it and restart the member. If the cluster now runs on other hosts, list those ' +
-      'in --initial-cluster. If it runs nowhere and the data of all members is lost, run `conclavectl recover restore`. To create a different cluster, set --backup-url to an unused location';
-    return { problem };
-  }
-  if (point === null && data.type === 'empty' && data.previous !== undefined) {
-    const problem =
-      `this member has had data, which is now in ${data.previous}. Run \`conclavectl recover rejoin\` or ` +
-      '`conclavectl recover restore`. To create an empty cluster, move that directory out of the data directory';
-    return { problem };
-  }
-  // With one URL in both flags, one configuration serves both the first start and a recovery.
-  if (restore === null || point !== null || (restore.isBackupUrl && !restore.hasTarget))
-    return point;
-  return {
-    problem: `there is no backup at ${restore.url}; correct --restore-from, or omit it to start an empty cluster`,
-  };
-}
-
-export function newCluster(
-  { restore }: StartFlags,
-  member: NewMember,
-  restorePoint: string | null,
-  decision: BootstrapDecision | null,
-): Plan {
-  const reason = 'no member has data, and no cluster was found';
-  const plan = { ...member, restorePoint, decision, reason };
-  if (restorePoint !== null)
-    return { ...plan, type: 'restore', reason: `${reason}; restoring ${restorePoint}` };
-  const message = 'there is no backup to restore; starting an empty cluster';
-  const advice =
-    'if the cluster has existed, stop the members, mount the volume of the backup or correct --restore-from, and run `conclavectl recover restore`';
-  return { ...plan, type: 'bootstrap', warnings: restore === null ? [] : [{ message, advice }] };
 }
 
 /** MemberAdd has already created this member's entry. The messages begin as etcd's do. */

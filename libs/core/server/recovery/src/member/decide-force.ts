@@ -12,7 +12,8 @@ import { copyAt } from '../model/data-copy.js';
 import { copiesAhead, isSameCluster } from '../model/timelines.js';
 import { wouldHaveQuorum } from '../model/quorum.js';
 import type { Contents } from './contents.js';
-import { type PeerCopy, type StartFacts, isProblem, isUnknown, reportsOf } from './facts.js';
+import { isProblem } from './backup-facts.js';
+import { type PeerCopy, type StartFacts, isUnknown, reportsOf } from './facts.js';
 import { sharesUrl } from './join-rule.js';
 import { type Decision, type Plan, type Warning, observe, refuse, warn } from './plan.js';
 

@@ -14,6 +14,7 @@ import type { ContactReply } from '../formats/join-messages.js';
 import type { JoinRecord, UnusableData } from '../formats/join-record.js';
 import type { RecoveryRequest } from '../formats/recovery-request.js';
 import { type DataCopy, copyAt } from '../model/data-copy.js';
+import type { BackupFacts } from './backup-facts.js';
 import type { Contents } from './contents.js';
 
 export interface Unknown {
@@ -129,15 +130,6 @@ export interface PeerReply {
   readonly report: PeerReport | Unknown;
 }
 
-export interface BackupFacts {
-  /** Whether a cluster has uploaded to `--backup-url`. */
-  readonly isBackupUsed: boolean;
-  /** Set if its directory is absent or not writable, as it is without its volume. */
-  readonly isMissing?: boolean;
-  /** The point that the restore flags select, null if there is none, or why a backup is unusable. */
-  readonly point: string | { readonly problem: string } | null;
-}
-
 /** The facts that take time to establish. `decideStart` requests each one when it needs it. */
 export interface Observations {
   readonly contents: Contents;
@@ -194,10 +186,6 @@ export interface StartFacts extends Partial<Observations> {
 
 export function isUnknown(fact: unknown): fact is Unknown {
   return typeof fact === 'object' && fact !== null && 'unknown' in fact;
-}
-
-export function isProblem(point: BackupFacts['point']): point is { readonly problem: string } {
-  return typeof point === 'object' && point !== null;
 }
 
 export type PeerCopy = PeerReport & DataCopy & { readonly url: string };
