@@ -1,5 +1,4 @@
 /** Authentication and TLS settings for the NATS connection. */
-import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { type PeerCertificate, checkServerIdentity } from 'node:tls';
 import {
@@ -9,7 +8,7 @@ import {
   credsAuthenticator,
 } from '@nats-io/transport-node';
 import { encodeUtf8, secretFileError, secretText } from '@conclave/base';
-import { defaultCertificates, readPemFile } from '@conclave/sockets';
+import { defaultCertificates, readPemFile, readSettingFile } from '@conclave/sockets';
 import type { FeedOptions } from './options.js';
 
 /** Throws if a file cannot be read. */
@@ -61,7 +60,7 @@ export function parseSecret(text: string): Auth {
 function readSecret(path: string): string {
   let bytes: Buffer;
   try {
-    bytes = readFileSync(path);
+    bytes = readSettingFile(path);
   } catch (error) {
     throw new Error(`cannot read the file with the NATS credentials: ${secretFileError(error)}`);
   }

@@ -1,8 +1,8 @@
 /** Finds the reasons why a valid file cannot be applied to a cluster, before anything is changed. */
 import { X509Certificate } from 'node:crypto';
-import * as fs from 'node:fs';
 import { escapeText } from '@conclave/base';
 import { MetricsText } from '@conclave/diagnostics';
+import { readSettingFile } from '@conclave/sockets';
 import { QUOTAS_MAX } from '@conclave/statemachine';
 import { ClusterService, InsightService, SERVER_PROOF_REMEDY } from '@conclave/wire';
 import { settingOf } from '../../shared/connection/connection-settings.js';
@@ -23,7 +23,7 @@ export function callerOf(context: NativeContext): string | undefined {
 function certificateUser({ flags, environment }: NativeContext): string | undefined {
   const file = settingOf(flags, environment, 'cert');
   if (file === '') return undefined;
-  return /^CN=(.*)$/m.exec(new X509Certificate(fs.readFileSync(file)).subject)?.[1];
+  return /^CN=(.*)$/m.exec(new X509Certificate(readSettingFile(file)).subject)?.[1];
 }
 
 /** `prunes` is undefined if the command has neither `--prune` nor `--prune=false`. */

@@ -11,11 +11,10 @@ import {
   timingSafeEqual,
   verify,
 } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import type { AuthPorts } from '@conclave/api';
 import type { JwtKeys } from '@conclave/auth';
 import type { Clock, Probe } from '@conclave/base';
-import { checkPemFile } from '@conclave/sockets';
+import { checkPemFile, readSettingFile } from '@conclave/sockets';
 import type { AuthConfig, JwtConfig, TokenConfig } from '../config/auth-config.js';
 import { BcryptPasswords } from './passwords.js';
 
@@ -129,7 +128,7 @@ function readKey(file: string, make: (pem: Buffer) => KeyObject, algorithm: stri
 
 function read(file: string): Buffer {
   try {
-    return readFileSync(file);
+    return readSettingFile(file);
   } catch (error) {
     throw new Error(`--auth-token: cannot read ${file}: ${(error as Error).message}`);
   }

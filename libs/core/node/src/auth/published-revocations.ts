@@ -2,9 +2,8 @@
  * Imports the revocation lists that the data of a Compose stack may have in a key (ADR 44). Otherwise, the
  * certificates that were revoked only there would become valid again. A member reads the key once per start.
  */
-import { readFileSync } from 'node:fs';
 import { Status, decodeUtf8, encodeUtf8 } from '@conclave/base';
-import { callOnce } from '@conclave/sockets';
+import { callOnce, readSettingFile } from '@conclave/sockets';
 import { KvService, RangeRequest, RangeResponse } from '@conclave/wire';
 import type { AssembledNode, NodeAttachment } from '../node-features.js';
 
@@ -30,7 +29,10 @@ export function importPublishedRevocations(
     });
     const [stored] = RangeResponse.decode(response).kvs;
     if (stored === undefined) return;
-    const serials = await signedSerials(decodeUtf8(stored.value), readFileSync(caFile, 'utf8'));
+    const serials = await signedSerials(
+      decodeUtf8(stored.value),
+      readSettingFile(caFile).toString(),
+    );
     revocations.add({ serials, users: [] });
   };
   const attempt = (): void =>

@@ -3,10 +3,9 @@
  * clients. Every step is idempotent, because members run them concurrently and can crash between them.
  * An existing root user keeps its password.
  */
-import { readFileSync } from 'node:fs';
 import { ROOT } from '@conclave/auth';
 import { type CallHandler, type Probe, Status, secretFileError, secretText } from '@conclave/base';
-import { callOnce } from '@conclave/sockets';
+import { callOnce, readSettingFile } from '@conclave/sockets';
 import { AuthService, EtcdError, type MethodDescriptor } from '@conclave/wire';
 
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -25,7 +24,7 @@ export function readRootPassword(file: string, probe: Probe): string | null {
   if (file === '') return null;
   let bytes: Buffer;
   try {
-    bytes = readFileSync(file);
+    bytes = readSettingFile(file);
   } catch (error) {
     throw new Error(`cannot read --root-password-file: ${secretFileError(error)}`);
   }

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import {
   type ConfigProblems,
   type ConfigResult,
@@ -22,6 +21,7 @@ import {
   withLogFormat,
   withoutSecrets,
 } from '@conclave/process';
+import { readSettingFile } from '@conclave/sockets';
 import { holdsMember } from '@conclave/storage';
 import { configFileKey, parseConfigFile } from './config-file.js';
 import { COMMON_FLAGS, FLAG_TABLE, flagGroups } from './flag-table.js';
@@ -128,7 +128,7 @@ function besideFile(
 
 function readFile(file: string, table: ServerFlagTable): SettingsResult {
   try {
-    return parseConfigFile(readFileSync(file), table);
+    return parseConfigFile(readSettingFile(file), table);
   } catch (error) {
     const text = `cannot read the config file: ${(error as Error).message}`;
     return { ...configError(text, 1), isTransient: true };

@@ -3,9 +3,8 @@
  * of another cluster.
  */
 import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
-import { checkPemFile, parseListenUrl } from '@conclave/sockets';
+import { checkPemFile, parseListenUrl, readSettingFile } from '@conclave/sockets';
 import type { FlagSubset } from '../flags/flag-table.js';
 import type { Flag } from '../flags/flag-values.js';
 
@@ -80,7 +79,7 @@ export function readDialSecrets(given: DialFiles, prefix: string): DialSecrets |
 
 function readFlagFile(flag: string, file: string): Buffer {
   try {
-    return readFileSync(file);
+    return readSettingFile(file);
   } catch (error) {
     throw new Error(`${flag}: cannot read ${file}: ${(error as Error).message}`);
   }

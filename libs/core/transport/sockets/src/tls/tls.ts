@@ -14,7 +14,7 @@ import {
   type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls';
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { ConclaveError, NO_PROBE, type Probe, type TlsFiles } from '@conclave/base';
 import { checkAllowedNames, checkHost } from '../x509/certificate-rules.js';
 import { chainExpiryMs } from '../x509/chain-expiry.js';
@@ -22,6 +22,7 @@ import { openSslCiphers } from './cipher-suites.js';
 import { namePlaceholders, withIssuers } from './context-certificates.js';
 import { pemBlocks } from '../x509/der.js';
 import { type PemKind, checkPemFile } from '../x509/pem-file.js';
+import { readSettingFile } from '../setting-file.js';
 import type { DialTlsOptions } from '../dial-socket.js';
 import type { PresentedChains } from './peer-chain.js';
 import { revokedSerials } from '../x509/revoked-serials.js';
@@ -375,7 +376,7 @@ class FileBackedValue<T> {
 
   #read(): { readonly value: T } | { readonly error: unknown } {
     try {
-      return { value: this.#build(this.#paths.map((path) => readFileSync(path))) };
+      return { value: this.#build(this.#paths.map((path) => readSettingFile(path))) };
     } catch (error) {
       return { error };
     }

@@ -1,6 +1,6 @@
 /** Names the usual reasons why a certificate or key file is unusable, which OpenSSL's errors do not. */
-import { readFileSync } from 'node:fs';
 import { fileText } from '@conclave/base';
+import { readSettingFile } from '../setting-file.js';
 import { Tag } from './der.js';
 
 export type PemKind = 'certificate' | 'key';
@@ -33,7 +33,7 @@ export function checkNoUtf16Block(file: string, bytes: Buffer): void {
 }
 
 export function readPemFile(file: string, kind: PemKind): Buffer {
-  const bytes = readFileSync(file);
+  const bytes = readSettingFile(file);
   checkPemFile(file, bytes, kind);
   return bytes;
 }

@@ -7,6 +7,7 @@
 import { hkdfSync } from 'node:crypto';
 import * as fs from 'node:fs';
 import { quoteText, secretFileError, secretText } from '@conclave/base';
+import { readSettingFile } from '@conclave/sockets';
 
 export const KEY_ID_BYTES = 8;
 const SECRET_BYTES_MIN = 32;
@@ -29,7 +30,7 @@ export function readBackupKey(file: string): BackupKey {
   try {
     const stat = fs.statSync(file);
     if (stat.isCharacterDevice() || stat.size > FILE_BYTES_MAX) throw new Error('it is too large');
-    content = fs.readFileSync(file);
+    content = readSettingFile(file);
   } catch (error) {
     if (fs.existsSync(file)) throw invalid((error as Error).message);
     throw new Error(`cannot use backup key file: ${secretFileError(error)}`);
