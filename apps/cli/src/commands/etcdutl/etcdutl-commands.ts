@@ -15,6 +15,7 @@ import {
 import { withFormats } from '../../shared/command.js';
 import { WRITE_OUT } from '../../shared/flags/flag-table.js';
 import { numberOf, readEtcdctlFlags } from '../../shared/flags/parse-flags.js';
+import { withSeekablePath } from '../../shared/input/file-argument.js';
 import { type OutputFormat, formatsExcept, readFormat } from '../../shared/print/printer.js';
 import { rowLines } from '../../shared/print/table.js';
 import {
@@ -42,8 +43,9 @@ export const runFileHash = withFormats(
     }
     const form = readFormat(flags.text('write-out'), HASH_FORMATS);
     const bar = progressBar('reading', call.err);
-    const hash = await hashSnapshotFile(file, numberOf(flags, 'rev'), bar.show).finally(() =>
-      bar.end(),
+    const revision = numberOf(flags, 'rev');
+    const hash = await withSeekablePath(file, (path) =>
+      hashSnapshotFile(path, revision, bar.show).finally(() => bar.end()),
     );
     for (const line of hashLines(hash, form)) call.out.line(line);
     call.out.flush();

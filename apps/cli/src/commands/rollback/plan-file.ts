@@ -2,29 +2,20 @@
  * Stores the steps of a rollback between the preview and the writes, so that memory use does not
  * depend on their number and a compaction in between does no harm.
  *
- * The file contains values, so it is deleted as soon as it is open. Each record is a 32-bit length and
- * a `KeyValue`, whose version is 0 for a deletion, and 2 for a step that grows.
+ * Each record is a 32-bit length and a `KeyValue`, whose version is 0 for a deletion, and 2 for a step
+ * that grows.
  */
-import { randomUUID } from 'node:crypto';
-import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readSync } from 'node:fs';
 import { assertEq } from '@conclave/base';
 import type { RollbackStep } from '@conclave/diff-export';
 import { KeyValue } from '@conclave/wire';
-import { failureText } from '../../shared/subcommand/errors.js';
+import { TemporaryFile } from '../../shared/input/temporary-file.js';
 
 const LENGTH_BYTES = 4;
 
 export class PlanFile {
-  readonly #fd: number;
+  readonly #file = new TemporaryFile('the rollback');
   #count = 0;
-
-  constructor() {
-    const path = join(tmpdir(), `conclave-rollback-${randomUUID()}`);
-    this.#fd = withAdvice(() => openSync(path, 'wx+', 0o600));
-    unlinkSync(path);
-  }
 
   get count(): number {
     return this.#count;
@@ -36,7 +27,7 @@ export class PlanFile {
     const record = KeyValue.encode(KeyValue.create({ key, modRevision, ...content }));
     const length = Buffer.alloc(LENGTH_BYTES);
     length.writeUInt32LE(record.length);
-    withAdvice(() => writeFileSync(this.#fd, Buffer.concat([length, record])));
+    this.#file.append(Buffer.concat([length, record]));
     this.#count++;
   }
 
@@ -44,7 +35,11 @@ export class PlanFile {
     let offset = 0;
     const read = (bytes: number): Buffer => {
       const into = Buffer.allocUnsafe(bytes);
-      assertEq(readSync(this.#fd, into, 0, bytes, offset), bytes, 'PlanFile: a complete record');
+      assertEq(
+        readSync(this.#file.fd, into, 0, bytes, offset),
+        bytes,
+        'PlanFile: a complete record',
+      );
       offset += bytes;
       return into;
     };
@@ -56,17 +51,6 @@ export class PlanFile {
   }
 
   close(): void {
-    closeSync(this.#fd);
-  }
-}
-
-function withAdvice<T>(write: () => T): T {
-  try {
-    return write();
-  } catch (error) {
-    const advice = 'set TMPDIR to a directory with enough space. Nothing was changed';
-    throw new Error(`cannot store the rollback in ${tmpdir()}: ${failureText(error)}; ${advice}`, {
-      cause: error,
-    });
+    this.#file.close();
   }
 }

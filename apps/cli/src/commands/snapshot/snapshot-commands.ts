@@ -15,6 +15,7 @@ import {
   reusedRevisionsWarning,
 } from '../../shared/flags/new-member-flags.js';
 import { type Flags, readFlags } from '../../shared/flags/parse-flags.js';
+import { withSeekablePath } from '../../shared/input/file-argument.js';
 import { rowLines } from '../../shared/print/table.js';
 import {
   UsageError,
@@ -61,7 +62,9 @@ export const snapshotStatus = withFormats(
     const format = STATUS_FORMATS.find((known) => known === text);
     if (format === undefined) throw new UsageError(formatAdvice(STATUS_FORMATS, text));
     const bar = progressBar('reading', err);
-    const status = await readSnapshotStatus(file, bar.show).finally(() => bar.end());
+    const status = await withSeekablePath(file, (path) =>
+      readSnapshotStatus(path, bar.show).finally(() => bar.end()),
+    );
     const lines = 'head' in status ? statusLines(status, format) : etcdLines(status, format);
     for (const line of lines) out.line(line);
   }),
@@ -71,7 +74,9 @@ export const snapshotRestore = withFileErrors('snapshot', async ({ args, out, er
   // Scripts pass the connection flags to every subcommand.
   const options = restoreOptions(orUsageError(readFlags(args, [...RESTORE, ...CONNECTION])));
   const bar = progressBar('restoring', err);
-  const report = await restoreSnapshot(options, bar);
+  const report = await withSeekablePath(options.file, (file) =>
+    restoreSnapshot({ ...options, file }, bar),
+  );
   for (const line of newMemberLines('restored', report, options)) out.line(line);
   if (report.ownerWarning !== undefined) err.line(report.ownerWarning);
   const warning = reusedRevisionsWarning(report, options);
