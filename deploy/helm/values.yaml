@@ -163,6 +163,7 @@ backup:
   # wait until restoreFrom is set to the same URL.
   url: ''
   # A new cluster starts from the latest point of the backup at this URL. An existing cluster ignores it.
+  # Without a backup there, the members wait. If it equals url, `conclavectl backup init` permits one empty start.
   restoreFrom: ''
   # How long restore points are retained, such as 168h. Defaults to the member's default.
   maxAge: ''

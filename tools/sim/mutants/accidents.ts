@@ -49,7 +49,7 @@ export const ACCIDENTS: Mutant[] = [
     what: 'an empty cluster starts beside its backup',
     limit: 60,
     draw: draw(['wipe'], { bootstrap: 'auto-join', backup: 'backup-url' }),
-    file: 'libs/core/server/recovery/src/member/decide-first-start.ts',
+    file: 'libs/core/server/recovery/src/member/choose-source.ts',
     find: 'isBackupUsed && restore?.isBackupUrl !== true',
     replace: 'false',
   },

@@ -34,7 +34,6 @@ export const METRICS_READ: SeriesPrefix[] = [
   'conclave_server_is_standby',
   'conclave_server_peer_url_mismatch',
   'conclave_server_restore_skipped',
-  'conclave_server_started_empty_timestamp_seconds',
   'conclave_server_unproven_peer_',
   'conclave_standby_',
   'conclave_tls_',

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { Client } from '@conclave/sdk';
 import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
-import { archived } from '../testing/cluster/continuous-backup.js';
-import { runApp, until } from '../testing/process.js';
+import { archived, markAsNew } from '../testing/cluster/continuous-backup.js';
+import { runApp } from '../testing/process.js';
 
 const WAIT_MS = 90_000;
 const EXISTS = 'holds the backup of an existing cluster';
@@ -63,7 +63,7 @@ test('a member without --auto-join starts empty only beside an unused, reachable
   expect(await member.process.ended).toMatchObject({ code: 1 });
   expect(member.process.output).toContain(EXISTS);
 
-  const unmounted = ['--backup-url', `${url}/new`, '--restore-from', `${url}/new/`];
+  const unmounted = ['--backup-url', `${url}/new`];
   fs.symlinkSync(join(cluster.directory, 'volume'), join(archive, 'new'));
   await restart(unmounted);
   await logged(member, 'mount the disk');
@@ -74,6 +74,7 @@ test('a member without --auto-join starts empty only beside an unused, reachable
 
 test('a restore follows the volume that returned, and asks if both timelines have writes', async () => {
   const flags = ['--backup-url', url, '--restore-from', url];
+  await markAsNew(url);
   cluster = await TestCluster.start({ members: 1, flags });
   const [member] = cluster.members as [MemberSlot];
   /** Replaces the data directory with the named one, or with an empty one. */
@@ -115,57 +116,51 @@ test('a restore follows the volume that returned, and asks if both timelines hav
 });
 
 test.each([[AUTO_JOIN], [[]]])(
-  'doctor reports an empty start without the backup volume (%j)',
+  'with --restore-from, no empty cluster starts without the backup volume (%j)',
   async (more) => {
     const [volume, aside] = [join(archive, 'volume'), join(archive, 'aside')];
     const location = `${url}/volume/backups/prod`;
-    const flags = [...more, '--backup-url', location, '--restore-from', location];
+    const flags = [...more, '--backup-url', location, '--restore-from', `${location}/`];
+    await markAsNew(location);
     cluster = await TestCluster.start({ members: 1, flags });
     const [member] = cluster.members as [MemberSlot];
-    const findings = async (): Promise<string> =>
-      (await runApp('cli', ['doctor', '--endpoints', member.clientUrl])).stdout;
     await putAndArchive('key');
+    await expect(markAsNew(location)).rejects.toThrow('already has a backup');
     await wipe(member);
     fs.renameSync(volume, aside);
     await restart();
-    await cluster.ready(WAIT_MS);
-    expect(await findings()).toMatch(/note +started-empty/);
+    await logged(member, `conclavectl backup init --from ${location}/`);
 
-    await member.process.stop('SIGTERM');
-    fs.rmSync(volume, { recursive: true, force: true });
     fs.renameSync(aside, volume);
-    await restart();
-    await until(
-      'the warning',
-      async () => /warning +started-empty/.test(await findings()),
-      WAIT_MS,
-    );
-
-    await wipe(member);
-    await restart();
+    if (more.length === 0) {
+      expect(await member.process.ended).toMatchObject({ code: 1 });
+      await restart();
+    }
     await cluster.ready(WAIT_MS);
     expect(await has('key')).toBe(true);
-    expect(await findings()).not.toContain('started-empty');
   },
 );
 
-test.each([[AUTO_JOIN], [[]]])(
-  'with only --backup-url, an empty start is reported if the directory was absent (%j)',
-  async (more) => {
-    cluster = await TestCluster.start({ members: 1, flags: [...more, '--backup-url', url] });
-    const [member] = cluster.members as [MemberSlot];
-    const findings = async (): Promise<string> =>
-      (await runApp('cli', ['doctor', '--endpoints', member.clientUrl])).stdout;
-    expect(await findings()).not.toContain('started-empty');
-    expect(member.process.output).not.toContain('absent or not writable');
-    await wipe(member);
-    fs.rmSync(archive, { recursive: true });
-    await restart();
-    await cluster.ready(WAIT_MS);
-    expect(await findings()).toMatch(/note +started-empty/);
-    expect(member.process.output).toContain('absent or not writable');
-  },
-);
+test('waiting members start once the location is marked, and use the mark up', async () => {
+  const flags = [...AUTO_JOIN, '--backup-url', url, '--restore-from', url];
+  await markAsNew(url);
+  cluster = await TestCluster.start({ members: 2, flags });
+  await Promise.all(cluster.members.map(wipe));
+  // This leaves the location as a cluster does that is lost before its first upload.
+  for (const name of fs.readdirSync(archive).filter((one) => one !== 'first-start.json'))
+    fs.rmSync(join(archive, name), { recursive: true });
+  await restart();
+  for (const member of cluster.members) await logged(member, 'conclavectl backup init');
+
+  await markAsNew(url);
+  await cluster.ready(WAIT_MS);
+});
+
+test('a cluster without --restore-from uses the mark up too', async () => {
+  await markAsNew(url);
+  cluster = await TestCluster.start({ members: 1, flags: ['--backup-url', url] });
+  expect(fs.readdirSync(archive)).not.toContain('first-start.json');
+});
 
 test('after an empty start, a restore is refused until the member stops, and can then be repeated', async () => {
   const [location, aside] = [join(archive, 'prod'), join(archive, 'aside')];

@@ -4,14 +4,14 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { type ObjectStore, openObjectStore } from '@conclave/backup/store';
+import { type ObjectStore, openObjectStore, withStore } from '@conclave/backup/store';
 import { Random, assertDefined, encodeUtf8 } from '@conclave/base';
 import { ArchiveState, planRestoreTo, withArchive } from '@conclave/backup/restore';
 import { MemoryEngine, testSeed } from '@conclave/testkit';
 import { sampledEach } from '@conclave/testkit/exhaustive';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { archived, metric, untilState } from '../testing/cluster/continuous-backup.js';
+import { archived, markAsNew, metric, untilState } from '../testing/cluster/continuous-backup.js';
 import { hashesAt } from '../testing/cluster/load.js';
 import { leaderOf } from '../testing/cluster/membership.js';
 import { SteadyClient, modRevisionEquals, putOf, putOp } from '../testing/cluster/steady-client.js';
@@ -273,4 +273,19 @@ underLoad(`with $writes writes during each fault (SEED=${SEED})`, ({ writes, rev
       { gaps: [], ranges: [{ first: { revision: 1 } }] },
     ]);
   });
+});
+
+test('with --restore-from, an empty prefix starts one empty cluster after it was marked', async () => {
+  const url = s3.url('first-start');
+  const flags = ['--backup-url', url, '--restore-from', url];
+  await expect(TestCluster.start({ members: 1, flags })).rejects.toThrow('conclavectl backup init');
+  await markAsNew(url);
+  const cluster = await TestCluster.start({ members: 1, flags });
+  try {
+    await archived(cluster, 1);
+    await expect(markAsNew(url)).rejects.toThrow('already has a backup');
+    expect(await withStore(url, (store) => store.list('first-start'))).toEqual([]);
+  } finally {
+    await cluster.stop();
+  }
 });

@@ -37,7 +37,7 @@ const NOT_EXECUTED: Readonly<Record<string, string>> = {
   'the advice is a change of settings or files, without a command':
     'tls-changed gateway-tls gateway-unproven setting-ignored accepts-plaintext versions-differ backup-key backup-failing backup-partial discovery-unpublished standby-missing token-conflict',
   'the finding records a past event, and the command only inspects it':
-    'backup-gap backup-objects-lost backup-verification-failed backup-unverified prefix-rate-limited started-empty',
+    'backup-gap backup-objects-lost backup-verification-failed backup-unverified prefix-rate-limited',
   'the condition takes a day, a wrong system clock or several hosts':
     'backup-old clocks-apart localhost-urls mixed-tls',
   'the condition needs a previous release with a lower feature number': 'upgrade-pending',

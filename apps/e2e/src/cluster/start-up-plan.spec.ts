@@ -7,7 +7,7 @@ import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { requiring } from '@conclave/testkit/prerequisites';
 import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { archived } from '../testing/cluster/continuous-backup.js';
+import { archived, markAsNew } from '../testing/cluster/continuous-backup.js';
 import { runApp } from '../testing/process.js';
 
 type Three = [MemberSlot, MemberSlot, MemberSlot];
@@ -156,6 +156,7 @@ describe('three members', () => {
 exhaustiveOnly(test)('an interrupted join and restore are finished', async () => {
   const before = async ({ directory, members }: TestCluster): Promise<void> => {
     const url = `file://${directory}/archive`;
+    await markAsNew(url);
     for (const member of members) member.flags = ['--backup-url', url, '--restore-from', url];
   };
   cluster = await TestCluster.start({

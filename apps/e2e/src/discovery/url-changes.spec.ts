@@ -2,6 +2,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
+import { markAsNew } from '../testing/cluster/continuous-backup.js';
 import { PROMOTED, logged } from '../testing/cluster/auto-join.js';
 import { conclavectl } from '../testing/cluster/membership.js';
 import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/environment.js';
@@ -120,6 +121,7 @@ test('members that spell the URL differently bootstrap one cluster, and restore 
     ];
     environment.restartMember('conclave', member, flags);
   };
+  await markAsNew(store);
   [a, b].forEach(start);
   await healthy([a, b]);
   start(c);

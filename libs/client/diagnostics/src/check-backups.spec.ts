@@ -1,5 +1,3 @@
-import { adviceText } from './advice/advice.js';
-import { PROCESS } from './advice/service-commands.js';
 import { checkBackups } from './check-backups.js';
 import type { ClusterFacts, MemberFacts } from './facts.js';
 import { MetricsText } from './metrics-text.js';
@@ -43,38 +41,6 @@ test.each([
   ['streaming', 'conclave_archive_gaps_total 2', /^backup-gap: .* 2 missing ranges/],
 ])('reports a leader that is %s with "%s"', (state, more, finding) => {
   expect(findings(STANDBY, inState(state, more))).toEqual([expect.stringMatching(finding)]);
-});
-
-test('reports an empty start for a day, and for as long as the backup belongs to another cluster', () => {
-  const started = (agoMs: number): string =>
-    `conclave_server_started_empty_timestamp_seconds ${(NOW_MS - agoMs) / 1e3}`;
-  const first = (state: string, more: string): string | undefined =>
-    findings(STANDBY, inState(state, more))[0];
-  expect(first('streaming', started(DAY_MS))).toMatch(/^started-empty: .* found no backup$/);
-  expect(first('streaming', started(2 * DAY_MS))).toBeUndefined();
-  expect(first('refused', started(2 * DAY_MS))).toMatch(/^started-empty: .* another cluster$/);
-  const wrongKey = `${started(2 * DAY_MS)}\nconclave_archive_key_mismatch 1`;
-  expect(first('refused', wrongKey)).toMatch(/^backup-key/);
-  expect(first('refused', started(NOW_MS))).toMatch(/^backup-failing/);
-});
-
-test('if the backup returns after an empty start, every finding leads to its restore', () => {
-  const cures = (state: string, startedS: number): Record<string, string> => {
-    const more = `conclave_archive_losses_total 1\nconclave_server_started_empty_timestamp_seconds ${startedS}`;
-    const members = [memberOf(1, { metrics: inState(state, more) })];
-    const facts: Partial<ClusterFacts> = { members, backup: null, nowMs: NOW_MS };
-    const found = checkBackups(facts as ClusterFacts);
-    return Object.fromEntries(found.map(({ code, cure }) => [code, adviceText(cure, PROCESS)]));
-  };
-  expect(cures('refused', NOW_MS / 1e3)).toEqual({
-    'started-empty': expect.stringMatching(/stop all members.*restore --accept lost-writes/),
-    'backup-failing': expect.stringContaining('restore it as started-empty describes'),
-  });
-  expect(cures('streaming', NOW_MS / 1e3)).toHaveProperty('backup-objects-lost');
-  expect(cures('refused', 0)).toEqual({
-    'backup-failing': expect.not.stringContaining('started-empty'),
-    'backup-objects-lost': expect.any(String),
-  });
 });
 
 test('reports the members that lack --backup-url', () => {

@@ -2,7 +2,6 @@
 import {
   EXPIRE_TIMELINE,
   LIST_BACKUPS,
-  RESTORE_LATEST,
   VERIFY_BACKUP,
   VERIFY_LATEST,
   changeFlags,
@@ -102,20 +101,16 @@ export function latestBackup({
 
 export function checkBackups(facts: ClusterFacts): readonly Finding[] {
   const backup = continuousBackup(facts.members);
-  const isForeign = backup?.state === 'refused' && checkKeys(facts.members).length === 0;
-  const emptyStart = checkEmptyStart(facts, isForeign);
-  const needsRestore = isForeign && emptyStart.length > 0;
-  const restores = [...checkRestores(facts.members), ...emptyStart];
+  const restores = checkRestores(facts.members);
   if (backup === null) return [...restores, ...checkFullBackups(facts)];
   return [
     ...restores,
     ...checkKeys(facts.members),
-    ...checkUploads(backup, needsRestore),
+    ...checkUploads(backup),
     ...checkConfiguration(facts.members),
     ...checkSharedStore(facts.members),
     ...checkMissingRanges(backup),
-    // The cluster's own objects seem lost when the volume is mounted over them.
-    ...(needsRestore ? [] : checkLosses(backup)),
+    ...checkLosses(backup),
     ...checkVerification(backup, facts.nowMs),
     ...checkTimelines(facts.members),
   ];
@@ -138,26 +133,6 @@ function checkRestores(members: readonly MemberFacts[]): readonly Finding[] {
   ];
 }
 
-/**
- * A first start looks the same as a start without the backup's volume, so the note lasts only a day. If that
- * volume returns, the cluster finds a backup that is not its own.
- */
-function checkEmptyStart({ members, nowMs }: ClusterFacts, isForeign: boolean): readonly Finding[] {
-  const name = 'conclave_server_started_empty_timestamp_seconds';
-  const startedS = Math.max(0, ...members.map(({ metrics }) => metrics?.value(name) ?? 0));
-  if (startedS === 0 || (!isForeign && nowMs / 1_000 - startedS > DAY_S)) return [];
-  const what = `the cluster started empty ${ageText(startedS * 1_000, nowMs)} ago, because it found no backup`;
-  return [
-    {
-      level: isForeign ? 'warning' : 'note',
-      code: 'started-empty',
-      what: isForeign ? `${what}; --backup-url now has the backup of another cluster` : what,
-      why: 'that is expected of a new cluster, but a volume that is not mounted, or a wrong path or prefix, looks the same',
-      cure: advice`if the cluster had data before that start, stop its clients, mount the volume or correct the URL, and check the backup: ${LIST_BACKUPS}. To restore it, which discards the writes since the empty start, ${RESTORE_LATEST}`,
-    },
-  ];
-}
-
 function checkKeys(members: readonly MemberFacts[]): readonly Finding[] {
   const wrong = members.filter(({ metrics }) => metrics?.value('conclave_archive_key_mismatch'));
   if (wrong.length === 0) return [];
@@ -172,17 +147,12 @@ function checkKeys(members: readonly MemberFacts[]): readonly Finding[] {
   ];
 }
 
-function checkUploads(
-  { state, lagSeconds }: ContinuousBackup,
-  needsRestore: boolean,
-): readonly Finding[] {
+function checkUploads({ state, lagSeconds }: ContinuousBackup): readonly Finding[] {
   const warning = { level: 'warning', why: DATA_AT_RISK } as const;
   const lag = `${plural(Math.round(lagSeconds), 'second')} behind`;
   if (state === 'refused') {
     const what = 'continuous backup is stopped: this cluster cannot use the backup at its URL';
-    const cure = needsRestore
-      ? "if that backup has this cluster's data from before its empty start, restore it as started-empty describes. Otherwise, set --backup-url to an empty location"
-      : `the leader's log has the reason; unless the cluster should have been restored from that backup, set --backup-url to an empty location, or correct --backup-key-file`;
+    const cure = `the leader's log has the reason; unless the cluster should have been restored from that backup, set --backup-url to an empty location, or correct --backup-key-file`;
     return [{ ...warning, code: 'backup-failing', what, cure }];
   }
   if (state === 'failing') {

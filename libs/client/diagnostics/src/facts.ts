@@ -167,7 +167,6 @@ export const CODES = [
   'backup-unverified',
   'backup-forked',
   'restore-skipped',
-  'started-empty',
   'token-conflict',
   'discovery-failing',
   'discovery-unpublished',

@@ -47,6 +47,7 @@ export interface StartupFeatures {
     restoreFlags(config: NodeConfig): StartFlags['restore'];
     /** Rejects if a store is unreachable. */
     read(config: NodeConfig, probe: Probe): Promise<BackupFacts>;
+    removeFirstStartMark(config: NodeConfig): Promise<void>;
     readEnd(config: NodeConfig): Promise<Observations['backupEnd']>;
     /** Creates the member in an empty directory. A failure or a crash leaves no member there. */
     restore(

@@ -40,6 +40,7 @@ export const ISOLATED_STARTUP = {
   queryPeer: (_url, _timeoutMs, done) => done(new Error('connection refused')),
   findSelf: (_members, done) => done(undefined),
   readBackups: (done) => done({ isBackupUsed: false, point: null }),
+  removeFirstStartMark: (done) => done(undefined),
   readBackupEnd: (done) => done(null),
 } satisfies Partial<StartupPorts>;
 

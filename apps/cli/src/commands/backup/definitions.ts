@@ -3,6 +3,7 @@ import { loaderFor, localCommands } from '../../shared/command.js';
 import {
   BACKUP_CHECK,
   BACKUP_EXPIRE,
+  BACKUP_INIT,
   BACKUP_LIST,
   BACKUP_REKEY,
   BACKUP_RESTORE,
@@ -22,6 +23,16 @@ URL is the --backup-url of the members. For S3, the standard AWS_* variables pro
 credentials, the region and the endpoint. To save a single backup file instead, use snapshot save.`,
     examples: ['backup list --from s3://backups/prod'],
     load: backup('backupList'),
+  },
+  'backup init --from URL': {
+    summary: 'Marks a backup URL as new, for the first start of a cluster',
+    flags: BACKUP_INIT,
+    about: `Members whose --restore-from equals their --backup-url create an empty cluster only if the URL
+has this mark. They remove it when they do, and it expires after an hour. The command refuses a URL
+that has a backup. Run it once, by hand: in a start script, it would let a missing volume start an
+empty cluster.`,
+    examples: ['backup init --from s3://backups/prod'],
+    load: backupStore('backupInit'),
   },
   'backup check --from URL [--read-only]': {
     summary: 'Checks the permissions, listings and keys of a backup URL',

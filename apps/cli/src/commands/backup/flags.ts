@@ -19,6 +19,8 @@ export const BACKUP_CHECK = [
 
 export const BACKUP_REKEY = BACKUP_LIST.filter(({ name }) => name !== 'timeline');
 
+export const BACKUP_INIT = BACKUP_REKEY;
+
 export const BACKUP_VERIFY = [
   ...BACKUP_LIST,
   ...flagsOf([['latest', '', '', 'verify only the newest full backup and the changes after it']]),

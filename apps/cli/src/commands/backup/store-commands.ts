@@ -1,12 +1,12 @@
-/** `conclavectl backup check|rekey`. Unlike the other `backup` commands, they write to the store. */
+/** `conclavectl backup init|check|rekey`. Unlike the other `backup` commands, they write to the store. */
 import {
   type CheckResult,
-  type ObjectStore,
   checkStore,
-  openObjectStore,
   readBackupKey,
   rekey,
   runCheck,
+  withStore,
+  writeFirstStartMark,
 } from '@conclave/backup/store';
 import { formatCount, jsonText } from '@conclave/base';
 import {
@@ -18,13 +18,24 @@ import {
 } from '@conclave/backup/restore';
 import { EXIT_ERROR, UsageError } from '../../shared/subcommand/errors.js';
 import { storeCommand } from './backup-commands.js';
-import { BACKUP_CHECK, BACKUP_REKEY } from './flags.js';
+import { asDirectoryOwner } from './directory-user.js';
+import { BACKUP_CHECK, BACKUP_INIT, BACKUP_REKEY } from './flags.js';
+
+export const backupInit = storeCommand(BACKUP_INIT, () => async ({ source, out, isJson }) => {
+  const { url, signal } = source;
+  const expiresMs = await asDirectoryOwner(url, () =>
+    withStore(url, (store) => writeFirstStartMark(store, Date.now(), signal)),
+  );
+  const expires = new Date(expiresMs).toISOString();
+  if (isJson) return out.line(jsonText({ url, expires }));
+  out.line(`marked ${url} as new; members can create one empty cluster there until ${expires}`);
+});
 
 export const backupCheck = storeCommand(BACKUP_CHECK, (flags) => async (context) => {
   const { source, out, isJson } = context;
   const checks = flags.bool('read-only')
     ? []
-    : await withStore(source, (store) => checkStore(store, source.signal));
+    : await withStore(source.url, (store) => checkStore(store, source.signal));
   checks.push(await checkLatestPoint(source, flags.bool('read-only')));
   const isOk = checks.every(({ result }) => result !== 'failed');
   if (isJson) out.line(jsonText({ ok: isOk, checks }));
@@ -63,7 +74,7 @@ export const backupRekey = storeCommand(BACKUP_REKEY, (flags) => {
   return async ({ source, out, isJson }) => {
     const key = readBackupKey(keyFile);
     await withArchive(source, () => Promise.resolve());
-    const counts = await withStore(source, (store) => rekey(store, key, source.signal));
+    const counts = await withStore(source.url, (store) => rekey(store, key, source.signal));
     if (isJson) return out.line(jsonText(counts));
     out.line(
       `encrypted ${formatCount(counts.rewritten)} of ${formatCount(counts.objects, 'object')} with the first key`,
@@ -75,11 +86,3 @@ export const backupRekey = storeCommand(BACKUP_REKEY, (flags) => {
     );
   };
 });
-
-async function withStore<T>(
-  { url }: ArchiveSource,
-  use: (store: ObjectStore) => Promise<T>,
-): Promise<T> {
-  const store = openObjectStore(url);
-  return use(store).finally(() => store.close());
-}

@@ -1,5 +1,5 @@
 /** Waits for a cluster's continuous backup, using the members' metrics. */
-import { httpGet, until } from '../process.js';
+import { httpGet, runApp, until } from '../process.js';
 import type { TestCluster } from './cluster.js';
 
 const UPLOAD_MS = 90_000;
@@ -32,4 +32,10 @@ export function archived(cluster: TestCluster, revision: number): Promise<void> 
       throw new Error([error.message, ...logs].join('\n'));
     },
   );
+}
+
+/** Lets members with `--restore-from` create one empty cluster. */
+export async function markAsNew(url: string): Promise<void> {
+  const { code, stderr } = await runApp('cli', ['backup', 'init', '--from', url]);
+  if (code !== 0) throw new Error(stderr);
 }

@@ -202,12 +202,7 @@ export function recoverCommands(service: ServiceCommands, name: string, args: st
 
 /** `file` is null for a point of the continuous backup. */
 export function restoreBackup(file: string | null): Action {
-  return restoreFrom(file === null ? ' --to-revision REVISION' : ` ${word(file)}`);
-}
-
-export const RESTORE_LATEST = restoreFrom('');
-
-function restoreFrom(source: string): Action {
+  const source = file === null ? ' --to-revision REVISION' : ` ${word(file)}`;
   const steps = (service: ServiceCommands): Advice => {
     // A pod cannot stay stopped.
     const [first, risks] =

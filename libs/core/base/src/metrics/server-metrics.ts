@@ -172,10 +172,6 @@ export const SERVER_METRICS = [
     'conclave_server_restore_skipped',
     '1 if this member has started with restore flags that had no effect, because the cluster has data.',
   ),
-  gauge(
-    'conclave_server_started_empty_timestamp_seconds',
-    'Unix time at which this member created an empty cluster while --restore-from had no backup, or the directory of --backup-url was absent or not writable. Otherwise 0.',
-  ),
   gauge('conclave_upgrade_held', '1 while automatic finalization of an upgrade is held.'),
   gauge(
     'conclave_upgrade_finalize_in_seconds',

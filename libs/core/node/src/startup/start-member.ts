@@ -96,6 +96,7 @@ async function withStartup<T>(
     resolve: (done) => settle(source.resolve(), done),
     findSelf: (members, done) => settle(findByPeerUrls(config.advertisePeerURLs, members), done),
     readBackups: (done) => settle(features.backups.read(config, probe), done),
+    removeFirstStartMark: (done) => settle(features.backups.removeFirstStartMark(config), done),
     readBackupEnd: (done) => settle(features.backups.readEnd(config), done),
     newIncarnation: () => randomBytes(8).readBigUInt64BE() | 1n,
     deriveMemberId: (urls) => memberId(urls, config.initialClusterToken),

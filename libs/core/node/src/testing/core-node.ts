@@ -17,6 +17,7 @@ const NO_FEATURES: NodeFeatures = {
     backups: {
       restoreFlags: () => null,
       read: async () => ({ isBackupUsed: false, point: null }),
+      removeFirstStartMark: async () => undefined,
       readEnd: async () => null,
       restore: unused,
     },

@@ -79,3 +79,31 @@ test('a member with unusable data does not wait, because no restore would use it
   cluster.until(() => host.votes, 12_000);
   expect(host.skipsRestore).toBe(true);
 });
+
+test('a mark creates one cluster, and none until it has been removed', () => {
+  const store = { isMarkedNew: true, isReadOnly: true };
+  const options: HostOptions = {
+    ...LATEST,
+    readBackups: (done) =>
+      done({ isBackupUsed: false, isMarkedNew: store.isMarkedNew, point: null }),
+    removeFirstStartMark: (done) => {
+      store.isMarkedNew &&= store.isReadOnly;
+      done(store.isReadOnly ? new Error('cannot delete') : undefined);
+    },
+  };
+  const cluster = new JoinCluster(3);
+  const startAll = (): unknown[] => {
+    const hosts = [1, 2, 3].map((number) => cluster.start(number, options));
+    cluster.advance(20_000);
+    return hosts.map(({ outcome }) => outcome);
+  };
+  expect(startAll()).toEqual([null, null, null]);
+  expect(cluster.host(1).reason).toBe('cannot delete');
+  store.isReadOnly = false;
+  cluster.untilVoting(1, 2, 3);
+
+  // The cluster has uploaded nothing.
+  for (const number of [1, 2, 3]) cluster.wipe(number);
+  expect(startAll()).toEqual([null, null, null]);
+  expect(cluster.host(1).reason).toContain('conclavectl backup init');
+});

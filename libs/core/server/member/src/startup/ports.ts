@@ -72,6 +72,8 @@ export interface StartupPorts {
   /** Returns the member whose peer URLs lead to the same addresses as this member's. */
   findSelf(members: readonly KnownPeer[], done: Done<KnownPeer | undefined>): void;
   readBackups(done: Done<BackupFacts>): void;
+  /** Durably removes the mark of `BackupFacts.isMarkedNew`, if there is one. */
+  removeFirstStartMark(done: Done<void>): void;
   /** Calls `done` within a bounded time. */
   readBackupEnd(done: Done<Observations['backupEnd']>): void;
   /** Returns a random 64-bit number other than 0. */

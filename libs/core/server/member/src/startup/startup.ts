@@ -49,7 +49,7 @@ import { Observer } from './observer.js';
 import { type OpenedMember, checkSkippedEntry } from './open-member.js';
 import type { Done, StartupPorts } from './ports.js';
 import { becomeSoleVoter, type ForceOptions, soleVoterEntries } from './sole-voter.js';
-import { StepFailure, type Steps, perform, runSteps } from './steps.js';
+import { StepFailure, type Steps, attempt, perform, runSteps } from './steps.js';
 
 const RETRY_MS = 300;
 /** Without `--auto-join`, a new member waits only for the backup store. */
@@ -171,11 +171,6 @@ export class Startup {
       const next = yield* this.#execute(plan);
       if (next !== null && 'opened' in next) {
         if (this.#flags.request) this.#ports.disk.request.remove();
-        const { startedEmptyMs = 0 } = this.#observer.joinRecord ?? {};
-        this.#ports.probe.gauge(
-          'conclave_server_started_empty_timestamp_seconds',
-          startedEmptyMs / 1_000,
-        );
         return next;
       }
       plan = next ?? (yield* this.#decide());
@@ -240,6 +235,12 @@ export class Startup {
   /** Returns the member, the plan to execute instead, or null to decide again. */
   *#execute(plan: Plan): Steps<StartedMember | Plan | null> {
     const { disk, probe } = this.#ports;
+    if (plan.type === 'bootstrap') {
+      // The mark is gone before any member can follow the decision, so it creates at most one cluster.
+      const failure = yield* attempt<void>((done) => this.#ports.removeFirstStartMark(done));
+      if (failure instanceof Error)
+        return { type: 'wait', activity: 'waiting for the backup store', reason: failure.message };
+    }
     this.#plan = plan;
     if (plan.type !== 'wait' && plan.type !== 'refuse' && !('leader' in plan)) this.#announce(plan);
     switch (plan.type) {
@@ -270,34 +271,19 @@ export class Startup {
       case 'bootstrap':
       case 'restore': {
         const { decision, restorePoint } = plan;
-        const hasNoBackup = restorePoint === null && this.#reportNoBackup();
-        const startedEmptyMs = hasNoBackup ? Math.floor(this.#ports.clock.wallMs()) : undefined;
         if (decision !== null) {
-          const own = { decision, flagsDigest: flagsDigest(this.#flags), startedEmptyMs };
+          const own = { decision, flagsDigest: flagsDigest(this.#flags) };
           this.#record({ ...newJoinRecord(this.#incarnation), ...own });
           probe.log('info', 'bootstrapping a new cluster', identityFields(plan));
         } else if (this.#flags.request) {
           this.#record({ ...newJoinRecord(0n), createdWith: restoreFlags(this.#flags) });
-        } else if (hasNoBackup) this.#record({ ...newJoinRecord(0n), startedEmptyMs });
+        }
         return yield* this.#create(plan, plan, restorePoint);
       }
       case 'join':
       case 'replace':
         return yield* 'leader' in plan ? this.#apply(plan) : this.#create(plan, plan, null);
     }
-  }
-
-  /** Returns whether an empty start may have missed a backup. With `--restore-from`, the plan warns. */
-  #reportNoBackup(): boolean {
-    if (this.#flags.restore !== null) return true;
-    const { backups } = this.#observer.facts;
-    if (backups === undefined || 'unknown' in backups || !backups.isMissing) return false;
-    const message = 'the directory of --backup-url is absent or not writable';
-    this.#ports.probe.log('warn', `${message}; starting an empty cluster`, {
-      advice:
-        'if the cluster has existed, stop the members, mount the volume of the backup, and run `conclavectl recover restore`',
-    });
-    return true;
   }
 
   *#prepare({ request, step }: Plan & { readonly type: 'prepare' }): Steps<Plan> {

@@ -50,6 +50,7 @@ export interface HostOptions extends Partial<StartFlags> {
   readonly stalls?: boolean;
   /** Replaces the result of reading the backups. */
   readonly readBackups?: StartupPorts['readBackups'];
+  readonly removeFirstStartMark?: StartupPorts['removeFirstStartMark'];
   readonly queryPeer?: StartupPorts['queryPeer'];
   readonly configured?: Partial<ConfiguredMembers>;
   /** If false, the running member has no `--auto-join`. */
@@ -268,6 +269,7 @@ export class JoinCluster {
       disk,
       transport: this.#transport(host),
       ...(given.queryPeer && { queryPeer: given.queryPeer }),
+      ...(given.removeFirstStartMark && { removeFirstStartMark: given.removeFirstStartMark }),
       newIncarnation: () => ++this.#incarnation,
       resolve: (done) => done({ members, isComplete: true, ...given.configured }),
       deriveMemberId: ([url = '']) => BigInt(url.slice(url.lastIndexOf(':') + 1)),

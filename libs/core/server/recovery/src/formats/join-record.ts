@@ -49,8 +49,6 @@ export interface JoinRecord {
   readonly flagsDigest?: number | undefined;
   /** The restore flags that created the cluster. Initial members have them in `decision` instead. */
   readonly createdWith?: string | undefined;
-  /** The Unix time at which this member created an empty cluster, although a backup may have been missing. */
-  readonly startedEmptyMs?: number | undefined;
   /** Whether this member requests its own promotion while it is a learner. */
   readonly promotes: boolean;
   /** Whether a member of the same name was removed for this one, which then replaces no other. */
@@ -69,7 +67,6 @@ const SCHEMA = object<JoinRecord>({
   decision: nullable(DECISION_SCHEMA),
   flagsDigest: optional(count),
   createdWith: optional(text),
-  startedEmptyMs: optional(count),
   promotes: flag,
   isSuccessor: optional(flag),
   isCopy: optional(flag),

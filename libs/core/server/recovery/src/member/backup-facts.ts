@@ -2,8 +2,8 @@
 export interface BackupFacts {
   /** Whether a cluster has uploaded to `--backup-url`. */
   readonly isBackupUsed: boolean;
-  /** Set if its directory is absent or not writable, as it is without its volume. */
-  readonly isMissing?: boolean;
+  /** Whether `--backup-url` has a mark of `conclavectl backup init` that is neither used nor expired. */
+  readonly isMarkedNew?: boolean;
   /** The point that the restore flags select, null if there is none, or why a backup is unusable. */
   readonly point: string | { readonly problem: string } | null;
 }

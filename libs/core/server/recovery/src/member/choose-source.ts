@@ -1,16 +1,18 @@
 /** Decides whether a new cluster starts empty or from a backup. */
+import { shellWord } from '@conclave/base';
 import type { BootstrapDecision } from '../formats/join-messages.js';
 import type { BackupFacts } from './backup-facts.js';
-import type { StartFacts, StartFlags } from './facts.js';
+import type { StartFacts } from './facts.js';
 import type { NewMember, Plan } from './plan.js';
 
 /**
  * Returns the point from which a new cluster starts, null if it starts empty, or why it must not start
- * (ADR 21). An archive at `--backup-url` shows that the cluster has existed.
+ * (ADR 21). An archive at `--backup-url` shows that the cluster has existed. A missing one does
+ * not show the opposite, because an unmounted volume or a wrong prefix looks the same.
  */
 export function chooseSource(
   { flags: { backupUrl, restore }, data }: StartFacts,
-  { isBackupUsed, point }: BackupFacts,
+  { isBackupUsed, isMarkedNew, point }: BackupFacts,
 ): BackupFacts['point'] {
   if (isBackupUsed && restore?.isBackupUrl !== true) {
     const problem =
@@ -25,26 +27,25 @@ export function chooseSource(
       '`conclavectl recover restore`. To create an empty cluster, move that directory out of the data directory';
     return { problem };
   }
+  if (restore === null || point !== null) return point;
+  const missing = `there is no backup at ${restore.url}`;
+  if (!restore.isBackupUrl || restore.hasTarget)
+    return { problem: `${missing}; correct --restore-from, or omit it to start an empty cluster` };
   // With one URL in both flags, one configuration serves both the first start and a recovery.
-  if (restore === null || point !== null || (restore.isBackupUrl && !restore.hasTarget))
-    return point;
-  return {
-    problem: `there is no backup at ${restore.url}; correct --restore-from, or omit it to start an empty cluster`,
-  };
+  if (isMarkedNew && !isBackupUsed) return null;
+  const problem =
+    `${missing}. If the cluster has existed, mount the volume of the backup or correct the URL. Only ` +
+    `for the first start of a new cluster, run \`conclavectl backup init --from ${shellWord(restore.url)}\``;
+  return { problem };
 }
 
 export function newCluster(
-  { restore }: StartFlags,
   member: NewMember,
   restorePoint: string | null,
   decision: BootstrapDecision | null,
 ): Plan {
   const reason = 'no member has data, and no cluster was found';
   const plan = { ...member, restorePoint, decision, reason };
-  if (restorePoint !== null)
-    return { ...plan, type: 'restore', reason: `${reason}; restoring ${restorePoint}` };
-  const message = 'there is no backup to restore; starting an empty cluster';
-  const advice =
-    'if the cluster has existed, stop the members, mount the volume of the backup or correct --restore-from, and run `conclavectl recover restore`';
-  return { ...plan, type: 'bootstrap', warnings: restore === null ? [] : [{ message, advice }] };
+  if (restorePoint === null) return { ...plan, type: 'bootstrap' };
+  return { ...plan, type: 'restore', reason: `${reason}; restoring ${restorePoint}` };
 }

@@ -145,7 +145,7 @@ function follow(flags: StartFlags, decision: BootstrapDecision, memberId: bigint
     );
   }
   const known = members.map(({ id, peerURLs }) => ({ id, name: '', peerURLs }));
-  const plan = newCluster(flags, { clusterId, memberId, known }, restorePoint, decision);
+  const plan = newCluster({ clusterId, memberId, known }, restorePoint, decision);
   if (decided !== undefined || restorePoint === null) return plan;
   const message = 'the stored decision has the point of this restore, but not its flags';
   return warn(plan, { message, advice: 'check the revision in "restored from a backup"' });

@@ -60,7 +60,7 @@ export function decideFirstStart(facts: StartFacts): Decision {
   }
   const point = chooseSource(facts, backups);
   if (isProblem(point)) return refuse(point.problem);
-  return newCluster(flags, { clusterId, memberId: self.id, known }, point, null);
+  return newCluster({ clusterId, memberId: self.id, known }, point, null);
 }
 
 /** Without this check, two empty members could elect a leader before the third rejects them. */

@@ -181,7 +181,10 @@ const VALUES: { [K in keyof Observations]: (flags: StartFlags) => readonly Obser
       const isUsed =
         restore === null ? [false] : restore.isBackupUrl ? [isBackupUsed] : [false, true];
       const points = isUsed.flatMap((used) => (used ? ['p', { problem: 'ambiguous' }] : [null]));
-      return points.map((point) => ({ isBackupUsed, point }));
+      const marked = restore?.isBackupUrl && !isBackupUsed ? [{ isMarkedNew: true }] : [];
+      return [{}, ...marked].flatMap((mark) =>
+        points.map((point) => ({ isBackupUsed, point, ...mark })),
+      );
     }),
   ],
   backupEnd: () => [
@@ -383,9 +386,10 @@ const INVARIANTS: Record<string, readonly [Invariant, Invariant]> = {
         ? (plan.decision?.restoreFlags ?? TO_5).includes(TO_5)
         : mentions(plan, `not restoring with ${TO_5}`),
   ],
-  'an empty start despite --restore-from is reported': [
-    ({ flags }, plan) => flags.restore !== null && plan.type === 'bootstrap',
-    (_, plan) => mentions(plan, 'there is no backup to restore'),
+  'with --restore-from, an empty cluster is created only at a location that is marked as new': [
+    (facts, plan) =>
+      isLeading(facts, plan) && facts.flags.restore !== null && plan.type === 'bootstrap',
+    ({ backups }) => backups !== undefined && !isUnknown(backups) && backups.isMarkedNew === true,
   ],
 };
 

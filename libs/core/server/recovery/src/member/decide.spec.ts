@@ -190,9 +190,9 @@ describe('a first start', () => {
       /^refuse: there is no backup at backup/,
     ],
     [
-      'warns if its own backup is empty',
+      'refuses if its own backup is empty',
       { flags: { restore: RESTORE }, configured: alone },
-      /^bootstrap: .*\nwarning: there is no backup.*correct --restore-from/,
+      /^refuse: there is no backup at backup.*backup init/,
     ],
     [
       'detects a wiped directory',

@@ -2,6 +2,7 @@
  * The layout of an archive, format 1.
  *
  *     archive                                              the format and the archive's ID
+ *     first-start.json                                     permits one empty cluster
  *     timelines/NUMBER-ID-PARENT                           one sequence of committed writes
  *     NUMBER-ID/full/INDEX-TERM-REVISION-TIME-PARTS-BACKUP the manifest of a full backup
  *     NUMBER-ID/parts/INDEX-BACKUP-PART                    the rows of a full backup

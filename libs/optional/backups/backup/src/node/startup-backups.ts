@@ -2,7 +2,6 @@
  * Reads the continuous backups that the flags name, and restores a point of one. One member chooses
  * the point, and every member restores exactly that point, even if the archive has grown since.
  */
-import { access, constants } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeConfig, RestoreConfig, StartContext, StartupFeatures } from '@conclave/node';
@@ -13,7 +12,9 @@ import type {
   Observations,
   StartFlags,
 } from '@conclave/recovery';
+import { hasFirstStartMark, removeFirstStartMark } from '../store/first-start-mark.js';
 import { StoreError } from '../store/object-store.js';
+import { withStore } from '../store/open-store.js';
 import { parseStoreUrl } from '../store/store-url.js';
 import { type Probe, assertDefined } from '@conclave/base';
 import {
@@ -51,6 +52,9 @@ interface RestorePoint extends PinnedPoint {
 export const BACKUPS_AT_STARTUP: StartupFeatures['backups'] = {
   restoreFlags,
   read: readBackups,
+  async removeFirstStartMark({ backupUrl }) {
+    if (backupUrl !== '') await withStore(backupUrl, removeFirstStartMark);
+  },
   readEnd: readBackupEnd,
   restore: restoreMember,
 };
@@ -83,8 +87,9 @@ async function readBackups(config: NodeConfig, probe: Probe): Promise<BackupFact
   try {
     isBackupUsed = url !== '' && (await isUsed({ url, keyFile: backupKeyFile || null }));
     if (restore === null || !(await isUsed(restore))) {
-      const isMissing = url !== '' && !isBackupUsed && (await isMissingDirectory(url));
-      return { isBackupUsed, point: null, ...(isMissing && { isMissing }) };
+      const isMarkedNew =
+        url !== '' && (await withStore(url, (store) => hasFirstStartMark(store, Date.now())));
+      return { isBackupUsed, isMarkedNew, point: null };
     }
     const point: RestorePoint = {
       ...(await pinPoint(restore, probe)),
@@ -154,16 +159,6 @@ async function isUsed({ url, keyFile }: Pick<ArchiveSource, 'url' | 'keyFile'>):
   const archive = await ArchiveReader.open({ url, keyFile });
   archive.close();
   return archive.timelines.length > 0 || archive.markerProblem?.code !== 'missing';
-}
-
-/** In place of a missing directory, Docker creates one that only root can write. */
-async function isMissingDirectory(url: string): Promise<boolean> {
-  const location = parseStoreUrl(url);
-  if (location.type !== 'file') return false;
-  return access(location.directory, constants.W_OK).then(
-    () => false,
-    () => true,
-  );
 }
 
 /** Creates the member in an empty directory. A failure or a crash leaves no member there. */

@@ -125,6 +125,8 @@ export class FileStore implements ObjectStore {
   async delete(name: string, signal?: AbortSignal): Promise<void> {
     const io = this.#operation('delete', name, signal);
     await io(() => ifExists(fs.promises.unlink(path.join(this.#root, name))));
+    // A mark that returned after a power failure would permit a second empty cluster.
+    if (path.dirname(name) === '.') await io(() => ifExists(syncDirectory(this.#root)));
     // This stops at the first directory that is not empty.
     await this.#cleanUp(async () => {
       for (let at = path.dirname(name); at !== '.'; at = path.dirname(at)) {

@@ -2,6 +2,7 @@
 export { type BackupKey, readBackupKey } from './backup-key.js';
 export { type CheckResult, checkStore, runCheck } from './check-store.js';
 export { openObject, openStream, readObject, sealObject } from './envelope.js';
+export { writeFirstStartMark } from './first-start-mark.js';
 export {
   type ListOptions,
   ObjectError,
@@ -10,6 +11,6 @@ export {
   StoreError,
   type StoredObject,
 } from './object-store.js';
-export { openObjectStore } from './open-store.js';
+export { openObjectStore, withStore } from './open-store.js';
 export { rekey } from './rekey.js';
 export { parseStoreUrl } from './store-url.js';

@@ -8,3 +8,11 @@ export function openObjectStore(url: string): ObjectStore {
   const location = parseStoreUrl(url);
   return location.type === 'file' ? new FileStore(location) : new S3Store(location);
 }
+
+export async function withStore<T>(
+  url: string,
+  use: (store: ObjectStore) => Promise<T>,
+): Promise<T> {
+  const store = openObjectStore(url);
+  return use(store).finally(() => store.close());
+}

@@ -13,6 +13,8 @@ export class Deployment {
   readonly initialCluster: Members;
   readonly archive: SimObjectStore | null;
   readonly restores: boolean;
+  /** The operator runs `conclavectl backup init` once, before the first start. */
+  isMarkedNew = true;
   /** The discovery token, which is a model: its client needs promises. */
   registered: Members = [];
   published: { readonly members: Members; readonly publishedId: bigint } | null = null;

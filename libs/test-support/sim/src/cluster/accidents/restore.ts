@@ -52,11 +52,11 @@ export function readBackups(
   host: Host,
   done: (facts: BackupFacts) => void,
 ): void {
-  const { archive, restores } = deployment;
+  const { archive, restores, isMarkedNew } = deployment;
   const all = archive?.objects ?? new Map();
   const isBackupUsed = all.has(ARCHIVE_MARKER) || timelinesOf(all).length > 0;
   if (!isBackupUsed || !restores || archive === null) {
-    return host.after(1, () => done({ isBackupUsed, point: null }));
+    return host.after(1, () => done({ isBackupUsed, isMarkedNew, point: null }));
   }
   const { objects } = archive;
   const context = { store: archive.connect(host), options: ARCHIVE_SETTINGS };

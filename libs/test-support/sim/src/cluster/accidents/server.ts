@@ -289,6 +289,10 @@ export class Server {
       resolve: (done) => host.after(1, () => done(deployment.resolve(flags, this.listed))),
       findSelf: (members, done) =>
         done(members.find(({ peerURLs }) => peerURLs.includes(this.url))),
+      removeFirstStartMark: (done) => {
+        deployment.isMarkedNew = false;
+        done(undefined);
+      },
       readBackups: (done) => {
         const chosen = context.events.choosing(this);
         readBackups(deployment, host, (facts) => {
