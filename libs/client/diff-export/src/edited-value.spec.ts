@@ -1,5 +1,5 @@
 import { encodeUtf8 } from '@conclave/base';
-import { fromEditorText, mergeEdits, toEditorText } from './edited-value.js';
+import { fromEditorText, toEditorText } from './edited-value.js';
 
 /** Returns the value that is stored after an editor applies `change`. */
 function edited(value: Uint8Array | null, hex: boolean, change: (text: string) => string): unknown {
@@ -32,13 +32,4 @@ test('edits binary values only in hex mode', () => {
   expect(edited(value, true, () => 'FF 0\n0')).toEqual(Uint8Array.of(255, 0));
   expect(edited(value, true, () => 'f')).toContain('odd number of hexadecimal digits');
   expect(edited(value, true, () => 'fg')).toContain('"g" is not a hexadecimal digit');
-});
-
-test('merges edits to different lines, but not to the same line', () => {
-  const base = 'a: 1\nb: 2\nc: 3\nd: 4\ne: 5\n';
-  const mine = base.replace('a: 1', 'a: one');
-  expect(mergeEdits(base, mine, base.replace('e: 5', 'e: five'))).toBe(
-    'a: one\nb: 2\nc: 3\nd: 4\ne: five\n',
-  );
-  expect(mergeEdits(base, mine, base.replace('a: 1', 'a: uno'))).toBeNull();
 });

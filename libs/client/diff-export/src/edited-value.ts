@@ -1,5 +1,4 @@
 /** Converts a value to text for an editor and back, preserving everything that was not edited. */
-import { applyPatch, structuredPatch } from 'diff';
 import { EMPTY_BYTES, encodeUtf8, decodeEditableText, toHex } from '@conclave/base';
 
 export interface EditForm {
@@ -44,15 +43,4 @@ export function fromEditorText(text: string, { hex, addsLineEnd }: EditForm): Ui
     value[i] = Number.parseInt(digits.slice(2 * i, 2 * i + 2), 16);
   }
   return value;
-}
-
-/** Applies the changes from `base` to `mine` to `theirs`. Returns null if they conflict. */
-export function mergeEdits(base: string, mine: string, theirs: string): string | null {
-  const patch = structuredPatch('', '', base, mine, undefined, undefined, {
-    context: 1,
-    maxEditLength: 2_000,
-    timeout: 1_000,
-  });
-  const text = patch === undefined ? false : applyPatch(theirs, patch);
-  return text === false ? null : text;
 }

@@ -1,5 +1,6 @@
 export { type KeyDifference, changesBetween, differenceKind } from './changes.js';
-export { type EditForm, fromEditorText, mergeEdits, toEditorText } from './edited-value.js';
+export { type EditForm, fromEditorText, toEditorText } from './edited-value.js';
+export { mergeEdits } from './merge-edits.js';
 export {
   type FileEntry,
   bytesFields,
