@@ -45,7 +45,7 @@ export interface PutOptions {
   readonly lease?: bigint | { readonly id: bigint };
   /**
    * Keeps the key's current lease, which a put otherwise detaches. The key must exist. Default: false,
-   * but see `TypedKey.update()`.
+   * but see `TypedKey.update()` and `Tx.put()`.
    */
   readonly keepLease?: boolean;
   /** Returns the previous entry in `PutResult.previous`. */

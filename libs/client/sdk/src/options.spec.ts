@@ -131,23 +131,37 @@ describe('a read-modify-write of a leased key', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('update() detaches any other lease, with a warning', async () => {
+  test('update() keeps any lease, and put() detaches it', async () => {
     await client.kv.put('a', 'pending', { ttl: 30 });
     await client.key('a').update(() => 'done');
+    expect(await ttlOf('a')).toBe(30);
+    await client.key('a').put('kept');
     expect(await ttlOf('a')).toBeUndefined();
-    expect(warnings).toEqual([expect.stringContaining('update() detaches a key from its lease')]);
+    expect(warnings).toEqual([]);
   });
 
-  test('transact() warns if it detaches the lease without an explicit option', async () => {
-    const rewrite = async (options?: PutOptions): Promise<void> => {
+  test.each<[PutOptions | undefined, number | undefined]>([
+    [undefined, 30],
+    [{ ttl: 60 }, 60],
+    [{ keepLease: false }, undefined],
+  ])(
+    'transact() rewrites a leased key with %p, and creates a missing key',
+    async (options, ttl) => {
       await client.kv.put('a', '1', { ttl: 30 });
-      await client.transact(async (tx) => tx.put('a', (await tx.get('a'))!.value, options));
-    };
-    await rewrite({ keepLease: true });
-    await rewrite({ keepLease: false });
-    expect(warnings).toEqual([]);
-    await rewrite();
-    expect(warnings).toEqual([expect.stringContaining('tx.put() detaches a key from its lease')]);
+      await client.kv.delete('b');
+      await client.transact(async (tx) => {
+        for (const key of ['a', 'b']) tx.put(key, `${(await tx.get(key))?.text() ?? ''}2`, options);
+      });
+      expect(await ttlOf('a')).toBe(ttl);
+      expect(await client.key('b').get()).toBe('2');
+      expect(warnings).toEqual([]);
+    },
+  );
+
+  test('transact() detaches a key that it has not read, like a plain put', async () => {
+    await client.kv.put('a', '1', { ttl: 30 });
+    await client.transact((tx) => tx.put('a', '2'));
+    expect(await ttlOf('a')).toBeUndefined();
   });
 });
 

@@ -36,8 +36,6 @@ export class LeasePool {
   readonly #root: PoolClient;
   readonly #idle: Map<Lease, PooledLease>;
   readonly #reused: WeakSet<Lease>;
-  /** The IDs of the leases that this pool granted and that are still being renewed. */
-  readonly granted: Set<bigint>;
 
   /** The pool of a namespace shares the leases of its `parent`. */
   constructor(client: PoolClient, parent?: LeasePool) {
@@ -45,7 +43,6 @@ export class LeasePool {
     this.#root = parent === undefined ? client : parent.#root;
     this.#idle = parent === undefined ? new Map() : parent.#idle;
     this.#reused = parent === undefined ? new WeakSet() : parent.#reused;
-    this.granted = parent?.granted ?? new Set();
   }
 
   /** The number of unused leases that are still being renewed. */
@@ -64,10 +61,7 @@ export class LeasePool {
       if (!this.#reused.has(lease)) void this.#sweepWhileAlive(lease);
       return lease.moveTo(this.#leases.scope);
     }
-    const lease = await this.#leases.grant({ ttl, signal });
-    if (!lease.signal.aborted) this.granted.add(lease.id);
-    lease.signal.addEventListener('abort', () => this.granted.delete(lease.id));
-    return lease;
+    return this.#leases.grant({ ttl, signal });
   }
 
   /** Keeps a lease without keys for one more TTL. */

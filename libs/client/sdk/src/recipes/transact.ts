@@ -25,8 +25,8 @@ interface Read {
 
 interface Write {
   readonly operation: Operation;
-  /** True for a put without a lease option, which makes a leased key permanent. */
-  readonly detachesLease?: boolean;
+  /** Replaces `operation` if the attempt has read the key with a lease. */
+  readonly ifLeased?: Operation;
   /** What a later read in the same attempt returns. */
   readonly entry: Entry | null;
 }
@@ -69,13 +69,16 @@ export class Tx {
     return entry;
   }
 
-  /** Buffers a write. Like any put, it detaches the key from its lease unless `keepLease` is set. */
+  /**
+   * Buffers a write. A key that this transaction has read keeps its lease, unless you set `ttl`, `lease` or
+   * `keepLease: false`. Any other key is detached from its lease, as by any put.
+   */
   put(key: Key, value: Value, options: Omit<PutOptions, 'previous'> = {}): void {
     const name = toBytes(key);
     const row = { key: name, value: toBytes(value), createRevision: 0, modRevision: 0 };
     this.#writes.set(toByteString(name), {
       operation: put(key, value, options),
-      detachesLease: !setsLease(options),
+      ifLeased: put(key, value, setsLease(options) ? options : { ...options, keepLease: true }),
       entry: new Entry(name, { ...row, version: 0, lease: 0n }),
     });
   }
@@ -95,17 +98,13 @@ export class Tx {
     const ids = [...this.#reads.keys()];
     const reads = [...this.#reads.values()];
     const entries = await Promise.all(reads.map(({ entry }) => entry));
-    for (const [i, { key }] of reads.entries()) {
-      if (!entries[i]?.lease || !this.#writes.get(ids[i] as string)?.detachesLease) continue;
-      this.#client.space.warnOnce(
-        key,
-        'tx.put() detaches a key from its lease, so it will not expire; set keepLease to true or false',
-      );
-    }
+    const leased = new Set(ids.filter((_, i) => entries[i]?.lease));
     const { succeeded, revision, results } = await this.#client.kv.txn(
       {
         if: reads.map(({ key }, i) => when(key).revision.is(entries[i]?.revision ?? 0)),
-        do: [...this.#writes.values()].map(({ operation }) => operation),
+        do: [...this.#writes].map(([id, { operation, ifLeased = operation }]) =>
+          leased.has(id) ? ifLeased : operation,
+        ),
         else: reads.map(({ key }) => get(key)),
       },
       this.#options,

@@ -65,8 +65,7 @@ export class TypedKey<Out, In = Out> {
    * client writes the key first, `change` is called again, so it must have no side effects. After 32
    * attempts the call rejects with code `conflict`. `timeoutMs` applies to each request.
    *
-   * By default, a key of this client's registrations, locks and elections keeps its lease. Any other key is
-   * detached from its lease, with a warning. Set `keepLease` to choose.
+   * The key keeps its lease, unless you set `ttl`, `lease` or `keepLease: false`.
    *
    *     await client.key('visits', json<number>()).update((visits = 0) => visits + 1);
    */
@@ -83,7 +82,7 @@ export class TypedKey<Out, In = Out> {
       );
       const encoded = await encodeValue(this.#codec, this.name, value);
       // Servers reject `keepLease` for a key that does not exist.
-      const keepLease = entry !== null && this.#keepsLease(entry, options);
+      const keepLease = entry !== null && (options.keepLease ?? !setsLease(options));
       const { succeeded } = await this.#client.kv.txn(
         {
           if: [when(this.name).revision.is(entry?.revision ?? 0)],
@@ -125,15 +124,5 @@ export class TypedKey<Out, In = Out> {
         if (decoded !== null) yield decoded.value;
       } else if ('absent' in options) yield options.absent as Absent;
     }
-  }
-
-  #keepsLease({ lease }: Entry, options: PutOptions): boolean {
-    if (!lease || setsLease(options)) return options.keepLease ?? false;
-    if (this.#client.leasePool.granted.has(lease)) return true;
-    this.#client.space.warnOnce(
-      this.name,
-      'update() detaches a key from its lease, so it will not expire; set keepLease to true or false',
-    );
-    return false;
   }
 }
