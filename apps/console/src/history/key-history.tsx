@@ -1,18 +1,20 @@
 /** Lists the retained changes to a key, with their authors and diffs. */
 import { escapeBytes } from '@conclave/base';
-import { type Client, ClientError, type Entry, put, when } from '@conclave/sdk';
+import { ClientError, type Entry } from '@conclave/sdk';
 import { type Author, type AuthorsResponse, InsightService } from '@conclave/wire';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { useWriteButton } from '../access/own-permissions.js';
 import { keySelection } from '../access/permissions.js';
 import { authorAddress, authorName, describeChange } from '../authors/authors.js';
+import { Checkbox } from '../components/controls.js';
 import { Dialog, type DialogAction } from '../components/dialog.js';
 import { Card, Icon, Notice, Tag } from '../components/layout.js';
 import { QueryView } from '../components/query-view.js';
 import { ValueDiff } from '../components/value-diff.js';
 import { agoText, countText, timeText } from '../format/units.js';
 import { keyToParam } from '../key-param.js';
+import { isLeaseExpired, saveKey } from '../keys/changes/key-changes.js';
 import { lacksLeader } from '../leader.js';
 import { useQuery } from '../query.js';
 import { keyHref, routeRevision, updateParams } from '../route.js';
@@ -202,13 +204,21 @@ interface RestoreProps {
 
 export function RestoreDialog({ entry, onClose, onDone }: RestoreProps): VNode {
   const [tries, setTries] = useState(0);
+  const [dropsLease, setDropsLease] = useState(false);
   const now = useQuery(
     async (client) => ({ entry: await client.kv.get(entry.keyBytes) }),
     [escapeBytes(entry.keyBytes), tries],
   );
   const run: DialogAction = async (client) => {
     if (now.value === null) return;
-    if (await tryRestore(client, entry, now.value.entry)) return onDone();
+    const lease = dropsLease ? 0n : entry.lease;
+    const write = { key: entry.keyBytes, value: entry.value, base: now.value.entry, lease };
+    const { isSaved } = await saveKey(client, write).catch((error: unknown) => {
+      if (!isLeaseExpired(error)) throw error;
+      const text = "The key's lease has expired, so it can be restored only without a lease.";
+      throw new ClientError('not-found', text);
+    });
+    if (isSaved) return onDone();
     setTries(tries + 1);
     const text = 'Another client modified the key. Review the updated diff and try again.';
     throw new ClientError('conflict', text);
@@ -225,23 +235,15 @@ export function RestoreDialog({ entry, onClose, onDone }: RestoreProps): VNode {
       <p>
         This sets <code>{escapeBytes(entry.keyBytes)}</code> to its value at revision{' '}
         {countText(entry.revision)}.
-        {isDeleted &&
-          entry.lease !== 0n &&
-          ' The key is restored without its lease, so it will not expire.'}
       </p>
+      {isDeleted && entry.lease !== 0n && (
+        <Checkbox checked={dropsLease} onChange={setDropsLease}>
+          Restore the key without a lease, so that it never expires
+        </Checkbox>
+      )}
       <QueryView query={now}>
         {({ entry: current }) => <ValueDiff before={current?.value ?? null} after={entry.value} />}
       </QueryView>
     </Dialog>
   );
-}
-
-/** Returns false if the key has changed since `seen` was read. */
-async function tryRestore(client: Client, entry: Entry, seen: Entry | null): Promise<boolean> {
-  const key = entry.keyBytes;
-  const result = await client.kv.txn({
-    if: [when(key).revision.is(seen?.revision ?? 0)],
-    do: [put(key, entry.value, seen === null ? {} : { keepLease: true })],
-  });
-  return result.succeeded;
 }

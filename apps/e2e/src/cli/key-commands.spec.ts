@@ -165,6 +165,24 @@ describe.each([
       expect([made.code, await value('new')]).toEqual([0, 'hello']);
     });
 
+    test('overwrites a deleted key with its lease, and saves nothing if that has expired', async () => {
+      const key = encodeUtf8('e');
+      const { ID } = await client.leaseGrant(0n, 600);
+      await client.put({ key, value: encodeUtf8('old'), lease: ID });
+      const overwrite = (command: string, text: string): Promise<CommandResult> =>
+        ctl(['edit', 'e'], 'o\n', {
+          ...editor(`ETCDCTL_API=3 etcdctl ${command} >/dev/null`, `echo ${text} > "$1"`),
+          TMPDIR: directory,
+        });
+      expect(await overwrite('del e', 'mine')).toMatchObject({ code: 0 });
+      expect((await client.range({ key })).kvs).toMatchObject([{ lease: ID }]);
+      expect(await overwrite(`lease revoke ${ID.toString(16)}`, 'late')).toMatchObject({
+        code: 1,
+        stderr: expect.stringMatching(/lease has expired.*; your edits are in/),
+      });
+      expect((await client.range({ key })).kvs).toEqual([]);
+    });
+
     test('shows a concurrent change, and continues with both versions', async () => {
       await put('e', 'a: 1\nb: 2\nc: 3\nd: 4\n');
       const theirs = 'a: 1\nb: 2\nc: 3\nd: four\n';

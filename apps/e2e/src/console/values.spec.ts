@@ -104,6 +104,55 @@ withBrowser('a conflicting edit shows the other change, and both can be merged',
   await page.close();
 });
 
+withBrowser('"Keep my version" of a deleted key keeps its lease, or saves nothing', async () => {
+  const lease = await client.lease({ ttl: 600 });
+  await client.kv.put('app/leased', 'old', { lease });
+  const page = await open('keys?at=app/&key=app/leased');
+  const keepMine = async (old: string, text: string, remove: () => Promise<unknown>) => {
+    await page.waitForValue(old);
+    await page.click('Edit');
+    await typeValue(page, text);
+    await remove();
+    await page.click('Save');
+    await page.click('Keep my version');
+    await page.click('Save');
+  };
+  await keepMine('old', 'mine', () => client.kv.delete('app/leased'));
+  await page.waitForText('Saved at revision');
+  expect((await client.kv.get('app/leased'))?.lease).toBe(lease.id);
+  await keepMine('mine', 'late', () => lease.revoke());
+  await page.waitForText('lease has expired');
+  expect(await client.kv.get('app/leased')).toBeNull();
+  await page.click('Cancel');
+  await page.close();
+});
+
+withBrowser('a deleted key is restored with its lease, or on request without it', async () => {
+  const lease = await client.lease({ ttl: 600 });
+  await client.kv.put('app/restored', 'old', { lease });
+  const restore = async (): Promise<ConsolePage> => {
+    const page = await open('history?key=app/restored');
+    await page.click('Restore key');
+    await page.waitForText('Restore deleted key');
+    return page;
+  };
+  const restoredLease = async (page: ConsolePage): Promise<bigint | undefined> => {
+    await page.click('Restore');
+    await until('the key exists', async () => (await textOf('app/restored')) === 'old');
+    await page.close();
+    return (await client.kv.get('app/restored'))?.lease;
+  };
+  await client.kv.delete('app/restored');
+  expect(await restoredLease(await restore())).toBe(lease.id);
+  await lease.revoke();
+  const page = await restore();
+  await page.click('Restore');
+  await page.waitForText('lease has expired');
+  expect(await client.kv.get('app/restored')).toBeNull();
+  await page.click('Restore the key without a lease, so that it never expires');
+  expect(await restoredLease(page)).toBe(0n);
+});
+
 withBrowser('invalid JSON is flagged, and saved only after confirmation', async () => {
   await client.kv.put('app/json', '{"a":1,"list":[1,2,{"b":null}],"name":"web"}');
   const page = await open('keys?at=app/&key=app/json');

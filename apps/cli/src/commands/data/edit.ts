@@ -18,7 +18,7 @@ import {
   toEditorText,
   unchangedSince,
 } from '@conclave/diff-export';
-import { type KeyValue, KvService, PutRequest, RangeRequest } from '@conclave/wire';
+import { EtcdError, type KeyValue, KvService, PutRequest, RangeRequest } from '@conclave/wire';
 import type { Environment } from '../../shared/command.js';
 import { failureText } from '../../shared/subcommand/errors.js';
 import {
@@ -71,6 +71,8 @@ interface EditBase {
 class EditSession {
   readonly #edited: EditTarget;
   readonly #context: NativeContext;
+  /** The lease that the key had when it was last read. It also applies if the key is deleted meanwhile. */
+  #lease = 0n;
 
   constructor(edited: EditTarget, context: NativeContext) {
     this.#edited = edited;
@@ -85,6 +87,9 @@ class EditSession {
       if (await this.#editUntilDone(base)) return file.remove();
     } catch (error) {
       reason = failureText(error);
+      if (reason === EtcdError.LEASE_NOT_FOUND)
+        reason =
+          "the value was not saved, because the key's lease has expired; use put to create the key again";
     }
     if (file.text === base.text) {
       file.remove();
@@ -164,7 +169,10 @@ class EditSession {
     seen: KeyValue | null,
   ): Promise<number | { readonly kv: KeyValue | null }> {
     const { key } = this.#edited;
-    const requestPut = PutRequest.create({ key, value, ignoreLease: seen !== null });
+    this.#lease = seen?.lease ?? this.#lease;
+    // Naming a lease requires permission for all of its keys, and ignoring it does not.
+    const lease = seen === null ? { lease: this.#lease } : { ignoreLease: true };
+    const requestPut = PutRequest.create({ key, value, ...lease });
     const requestRange = RangeRequest.create({ key });
     const { succeeded, header, responses } = await this.#context.endpoints.request(KvService.txn, {
       compare: [unchangedSince(key, seen?.modRevision ?? 0)],

@@ -46,6 +46,20 @@ test('saves only if the key is unchanged, and keeps its lease', async () => {
   expect((await saveKey(client, { key, value: encodeUtf8('4'), base: null })).isSaved).toBe(false);
 });
 
+test('does not report a new key as created if an existing one has its value but another lease', async () => {
+  const { id: lease } = await client.lease({ ttl: 60 });
+  await client.kv.put('permanent', '1');
+  await client.kv.put('leased', '1', { lease });
+  const creates = async (key: string, id: bigint): Promise<boolean> => {
+    const write = { key: encodeUtf8(key), value: encodeUtf8('1'), base: null, lease: id };
+    return (await saveKey(client, write)).isSaved;
+  };
+  expect(await creates('permanent', lease)).toBe(false);
+  expect(await creates('leased', 0n)).toBe(false);
+  // Simulates a retry after a lost response.
+  expect(await creates('leased', lease)).toBe(true);
+});
+
 test('moves a key with its lease, unless the destination exists or the key changed', async () => {
   const lease = await client.lease({ ttl: 60 });
   await client.kv.put('a', '1', { lease });

@@ -27,7 +27,8 @@ export interface KeyWrite {
 }
 
 export async function saveKey(client: Client, write: KeyWrite): Promise<SaveResult> {
-  const { key, value, base, lease = 0n } = write;
+  const { key, value, base } = write;
+  const lease = base?.lease ?? write.lease ?? 0n;
   const { succeeded, revision, results } = await client.kv.txn({
     if: [when(key).revision.is(base?.revision ?? 0)],
     do: [put(key, value, base === null ? { lease } : { keepLease: true })],
@@ -35,9 +36,14 @@ export async function saveKey(client: Client, write: KeyWrite): Promise<SaveResu
   });
   if (succeeded) return { isSaved: true, revision };
   const theirs = results[0];
-  // The same value counts as success, which covers a retry after a lost response.
-  const isSame = theirs !== null && equalBytes(theirs.value, value);
+  // The same value and lease count as success, which covers a retry after a lost response.
+  const isSame = theirs !== null && theirs.lease === lease && equalBytes(theirs.value, value);
   return isSame ? { isSaved: true, revision: theirs.revision } : { isSaved: false, theirs };
+}
+
+/** Reports whether `saveKey` has failed because the lease of a new key no longer exists. */
+export function isLeaseExpired(error: unknown): boolean {
+  return error instanceof ClientError && error.code === 'not-found';
 }
 
 export function deleteKey(client: Client, entry: Entry): Promise<number> {

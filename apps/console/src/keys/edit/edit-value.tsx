@@ -12,7 +12,7 @@ import { agoText, countText } from '../../format/units.js';
 import { toClientError } from '../../query.js';
 import { requireClient } from '../../login-session.js';
 import { notifySuccess } from '../action-notice.js';
-import { saveKey } from '../changes/key-changes.js';
+import { isLeaseExpired, saveKey } from '../changes/key-changes.js';
 import { Code } from './code.js';
 import { draftToValue, findSyntaxError, textInForm } from './draft.js';
 import { type OpenDraft, setDraft } from './open-drafts.js';
@@ -25,13 +25,15 @@ interface EditValueProps {
 type SaveState =
   | { readonly type: 'none' }
   | { readonly type: 'busy' }
-  /** The text is invalid. Invalid JSON or YAML can be saved after confirmation. */
+  /** The draft cannot be saved as it is. Invalid JSON or YAML can be saved after confirmation. */
   | { readonly type: 'invalid'; readonly text: string; readonly mayBeSaved: boolean }
   /** Another client changed the key first. `theirs` is null if the key was deleted. */
   | { readonly type: 'conflict'; readonly theirs: Entry | null; readonly mine: Uint8Array }
   | { readonly type: 'failure'; readonly error: ClientError };
 
 const LANGUAGE_NAMES = { json: 'JSON', yaml: 'YAML', text: 'text' } as const;
+const LEASE_EXPIRED =
+  'The key was deleted, and its lease has expired. To create it again, copy your text and use New key.';
 
 export function EditValue({ name, draft }: EditValueProps): VNode {
   const [saveState, setSaveState] = useState<SaveState>({ type: 'none' });
@@ -102,7 +104,7 @@ async function saveDraft(
   draft: OpenDraft,
   skipsValidation: boolean,
 ): Promise<SaveState> {
-  const { base, text, language } = draft;
+  const { base, lease, text, language } = draft;
   const value = draftToValue(draft);
   if (typeof value === 'string') return { type: 'invalid', text: value, mayBeSaved: false };
   const problem = skipsValidation ? null : await findSyntaxError(text, language);
@@ -117,7 +119,7 @@ async function saveDraft(
   }
   try {
     const client = requireClient();
-    const done = await saveKey(client, { key: name, value, base });
+    const done = await saveKey(client, { key: name, value, base, lease });
     if (!done.isSaved) return { type: 'conflict', theirs: done.theirs, mine: value };
     if (draft.text === text) setDraft(name, null);
     else {
@@ -128,6 +130,7 @@ async function saveDraft(
     notifySuccess(`Saved at revision ${countText(done.revision)}`);
     return { type: 'none' };
   } catch (error) {
+    if (isLeaseExpired(error)) return { type: 'invalid', text: LEASE_EXPIRED, mayBeSaved: false };
     return { type: 'failure', error: toClientError(error) };
   }
 }
@@ -149,7 +152,8 @@ export function Conflict({ name, draft, theirs, mine, onResolved }: ConflictProp
   const merged =
     theirText === null || form.isHex ? null : mergeEdits(baseText, draft.text, theirText);
   const continueWith = (text: string): void => {
-    setDraft(name, { ...draft, base: theirs, baseText: theirText ?? '', text });
+    const lease = theirs?.lease ?? draft.lease;
+    setDraft(name, { ...draft, base: theirs, lease, baseText: theirText ?? '', text });
     onResolved();
   };
   return (
@@ -191,7 +195,7 @@ export function Conflict({ name, draft, theirs, mine, onResolved }: ConflictProp
       </div>
       {theirs !== null && merged === null && !form.isHex && (
         <p class="muted">
-          The changes affect the same lines, so they cannot be merged automatically.
+          The changes may affect the same lines, so they cannot be merged automatically.
         </p>
       )}
     </section>

@@ -9,6 +9,8 @@ import { detectValueKind } from '../value/value-kind.js';
 export interface OpenDraft {
   /** The entry that was read, or null if there was none. Saving is conditional on its revision. */
   readonly base: Entry | null;
+  /** The lease that the key had when it last existed. Saving a deleted key attaches it again. */
+  readonly lease: bigint;
   readonly form: DraftForm;
   readonly language: Language;
   /** The text of `base`, in the same form. */
@@ -24,7 +26,14 @@ export function beginDraft(entry: Entry): void {
   const { text, form } = toDraft(entry.value);
   const kind = detectValueKind(entry.value);
   const language = kind === 'json' || kind === 'yaml' ? kind : 'text';
-  setDraft(entry.keyBytes, { base: entry, form, language, baseText: text, text });
+  setDraft(entry.keyBytes, {
+    base: entry,
+    lease: entry.lease,
+    form,
+    language,
+    baseText: text,
+    text,
+  });
 }
 
 /** A null `draft` removes the key's draft. */
