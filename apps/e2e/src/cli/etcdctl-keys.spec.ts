@@ -20,14 +20,21 @@ againstEach('against two servers of kind %s', (kind) => {
   });
   afterAll(() => pair?.stop());
 
-  /** `line` holds space-separated arguments, in which `''` is an empty argument. */
+  /**
+   * `line` holds space-separated arguments, in which `''` is an empty argument. A leading
+   * `etcdctl` selects compatibility mode.
+   */
   async function same(
     line: string,
     input = '',
     env: Record<string, string> = {},
   ): Promise<CommandResult> {
     const args = line.split(' ').map((word) => (word === "''" ? '' : word));
-    const [theirs, own] = await pair.both(args, input, env);
+    const [theirs, own] = await pair.both(
+      (side) => (side === 0 && args[0] === 'etcdctl' ? args.slice(1) : args),
+      input,
+      env,
+    );
     expect({ line, input, ...normalizeResult(own) }).toEqual({
       line,
       input,
@@ -58,7 +65,7 @@ againstEach('against two servers of kind %s', (kind) => {
         get a b -w ${form}
         get a --from-key --keys-only -w ${form}
         del a --prev-kv -w ${form}
-        del '' --prefix --prev-kv -w ${form}
+        etcdctl del '' --prefix --prev-kv -w ${form}
         del none -w ${form}`);
     }
     await all(`

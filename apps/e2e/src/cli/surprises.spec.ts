@@ -18,10 +18,43 @@ function ctl(line: string, input = ''): Promise<CommandResult> {
   return runApp('cli', line.split(' '), { env: environment(), input });
 }
 
-test('comments in a transaction are ignored with a warning', async () => {
-  const { stdout, stderr } = await ctl('txn', 'ver("c") = "0" # new\n\nput c 1 # first\n\n\n');
-  expect(stdout).toBe('SUCCESS\n\nOK\n');
-  expect(stderr).toMatch(/^Warning: .*"# new".*\nWarning: .*"#" "first"/);
+test.each([
+  ['ver("t/a") = "1" && ver("t/b") = "9"\n\ndel t/a', 'Write one comparison per line'],
+  ['ver("t/a") = "1" # exists\n\ndel t/a', 'Write one comparison per line'],
+  ['\nput t/a 2 # second', 'unexpected arguments "#" "second"'],
+  ['\nput t/a "unfinished', 'unmatched quote'],
+  ['\ndel t/a t/z', '--range'],
+  ['\ndel --prefix ""', '--all-keys'],
+  ['\ndel --from-key ""', '--all-keys'],
+])('the transaction %j is a usage error, and changes nothing', async (input, advice) => {
+  await ctl('put t/a 1');
+  const { code, stderr } = await ctl('txn', `${input}\n\n\n`);
+  expect({ code, stderr }).toEqual({ code: 128, stderr: expect.stringContaining(advice) });
+  expect((await ctl('get t/a')).stdout).toBe('t/a\n1\n');
+});
+
+test.each([
+  ['del --range t/a t/z', ''],
+  ['del --all-keys', ''],
+  ['txn', '\ndel --range t/a t/z\n\n\n'],
+  ['txn', '\ndel --all-keys\n\n\n'],
+  ['etcdctl del t/a t/z', ''],
+  ['etcdctl del --prefix ', ''],
+  ['etcdctl txn', 'ver("t/m") > "0" # exists\n\ndel t/a t/z\n\n\n'],
+  ['etcdctl txn', '\ndel --from-key ""\n\n\n'],
+])('%s %j deletes the range, including a key with a lease', async (line, input) => {
+  const [, lease] = (await ctl('lease grant 10m')).stdout.split(' ');
+  await ctl(`put t/m 1 --lease ${lease}`);
+  expect((await ctl(line, input)).code).toBe(0);
+  expect((await ctl('get t/ --prefix')).stdout).toBe('');
+});
+
+test('compatibility mode does not ignore a second condition either', async () => {
+  const { code, stdout } = await ctl(
+    'etcdctl txn',
+    'ver("c") = "0" && ver("d") = "9"\n\nput c 1\n\n\n',
+  );
+  expect({ code, stdout }).toEqual({ code: 128, stdout: '' });
 });
 
 test('put rejects an unquoted value, and in compatibility mode truncates it with a hint', async () => {

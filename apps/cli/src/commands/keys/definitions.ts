@@ -29,9 +29,10 @@ VALUE begins with a dash, put -- before it.`,
     load: async () => (await import('./put.js')).putCommand,
   },
   'del KEY [END]': {
-    summary: 'Deletes a key or the range of keys [KEY, END)',
+    summary: 'Deletes a key, a prefix or a range of keys',
     flags: DEL,
-    examples: ['del app/port', 'del --prefix app/'],
+    about: `END requires --range, and KEY must not be empty. Keys with a lease are deleted too.`,
+    examples: ['del app/port', 'del --prefix app/', 'del --range app/a app/m'],
     words: ['key', 'key', 'none'],
     load: async () => (await import('./del.js')).delCommand,
   },
@@ -40,9 +41,9 @@ VALUE begins with a dash, put -- before it.`,
     flags: TXN,
     about: `The input has three sections, each followed by an empty line: comparisons, requests to
 run if all comparisons succeed, and requests to run otherwise. A comparison tests the ver, create,
-mod, val or lease of a key with =, !=, < or >. A request is a get, put or del command. Quoted
-arguments can contain Go escape sequences. This input creates a key if it does not exist, and reads
-it otherwise:
+mod, val or lease of a key with =, !=, < or >. A request is a get, put or del command. Each line has
+one comparison or request, and nothing else. Quoted arguments can contain Go escape sequences. This
+input creates a key if it does not exist, and reads it otherwise:
 
   mod("app/port") = "0"
 

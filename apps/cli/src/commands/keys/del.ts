@@ -1,9 +1,13 @@
-/** `del`: deletes a key or a range. */
+/**
+ * `del`: deletes a key or a range. A range and the whole key space need their own flags, so that a
+ * second key or an unset shell variable cannot widen the deletion. Compatibility mode has etcdctl's forms.
+ */
 import { DeleteRangeRequest, DeleteRangeResponse, KvService } from '@conclave/wire';
+import type { Program } from '../../shared/command.js';
 import { goQuote } from '../../shared/print/go-format.js';
 import { ArgumentError } from '../../shared/subcommand/errors.js';
 import { type CommandArguments, etcdctlCommand } from '../../shared/subcommand/etcdctl-command.js';
-import { readKeys } from '../../shared/subcommand/key-selection.js';
+import { ALL_KEYS, type KeyRange, readKeys } from '../../shared/subcommand/key-selection.js';
 import { DEL } from './flags.js';
 
 /** The time that the user has to press Ctrl-C after the warning. */
@@ -11,14 +15,14 @@ const GRACE_MS = 2_000;
 
 interface DelOptions {
   readonly request: DeleteRangeRequest;
-  /** Set if two arguments form a range, but may have been meant as two keys. */
+  /** Set in compatibility mode if two arguments form a range, but may have been meant as two keys. */
   readonly warning: string | null;
 }
 
 export const delCommand = etcdctlCommand<DelOptions>({
   flags: DEL,
   responseType: DeleteRangeResponse,
-  read: readDel,
+  read: (line, { program }) => readDel(line, program),
   run: async ({ request, warning }, { endpoints, printer, err }) => {
     if (warning !== null) {
       err.print(warning);
@@ -29,21 +33,43 @@ export const delCommand = etcdctlCommand<DelOptions>({
   },
 });
 
-export function readDel(line: CommandArguments): DelOptions {
+export function readDel(line: CommandArguments, program: Program): DelOptions {
   const { flags, words } = line;
-  const [first, end] = words;
-  if (first === undefined || words.length > 2) {
+  const { key, rangeEnd } = flags.bool('all-keys') ? readAllKeys(line) : readNamed(line, program);
+  const request = DeleteRangeRequest.create({ key, rangeEnd, prevKv: flags.bool('prev-kv') });
+  const [, end] = words;
+  if (end === undefined || flags.bool('range')) return { request, warning: null };
+  const both = `${goQuote(key)} and ${goQuote(end)}`;
+  if (program === 'conclavectl') {
+    throw new ArgumentError(
+      `del takes one key, got ${both}; delete each key separately, or add --range to delete all keys from the first up to the second`,
+    );
+  }
+  const warning =
+    `Warning: Keys between ${both} will be deleted. Please interrupt the ` +
+    'command within next 2 seconds to cancel. You can provide `--range` flag to avoid the delay.';
+  return { request, warning };
+}
+
+function readAllKeys({ flags, words }: CommandArguments): KeyRange {
+  const hasSelector = (['prefix', 'from-key', 'range'] as const).some((name) => flags.bool(name));
+  if (words.length === 0 && !hasSelector) return ALL_KEYS;
+  throw new ArgumentError(
+    '--all-keys cannot be combined with a key, --prefix, --from-key or --range',
+  );
+}
+
+function readNamed(line: CommandArguments, program: Program): KeyRange {
+  const [first] = line.words;
+  if (first === undefined || line.words.length > 2) {
     throw new ArgumentError(
       'del command needs one argument as key and an optional argument as range_end',
     );
   }
-  const { key, rangeEnd } = readKeys(line);
-  const isExplicit = end === undefined || flags.bool('range');
-  return {
-    request: DeleteRangeRequest.create({ key, rangeEnd, prevKv: flags.bool('prev-kv') }),
-    warning: isExplicit
-      ? null
-      : `Warning: Keys between ${goQuote(first)} and ${goQuote(end)} will be deleted. Please interrupt the ` +
-        'command within next 2 seconds to cancel. You can provide `--range` flag to avoid the delay.',
-  };
+  const range = readKeys(line);
+  const flag = (['prefix', 'from-key'] as const).find((name) => line.flags.bool(name));
+  if (first.length > 0 || flag === undefined || program !== 'conclavectl') return range;
+  throw new ArgumentError(
+    `del --${flag} requires a key that is not empty; to delete every key, use del --all-keys`,
+  );
 }

@@ -39,7 +39,8 @@ export const PUT = flagsOf([
 export const DEL = flagsOf([
   PREFIX,
   ['from-key', '', '', 'select all keys greater than or equal to KEY'],
-  ['range', '', '', 'delete the range [KEY, END) without the warning and delay'],
+  ['range', '', '', 'delete the range [KEY, END)'],
+  ['all-keys', '', '', 'delete every key, instead of KEY'],
   ['prev-kv', '', '', 'also print the previous key-value pair'],
 ]);
 

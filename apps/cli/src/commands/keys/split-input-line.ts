@@ -25,6 +25,11 @@ export function inputError(text: string): ExitError {
   return new ExitError(text, EXIT_INVALID_INPUT);
 }
 
+/** `splitWords` drops such a quote, as etcdctl does. */
+export function hasUnmatchedQuote(line: string): boolean {
+  return /["']/.test(line.replace(WORDS, ''));
+}
+
 export function splitWords(line: string): readonly string[] {
   return (line.match(WORDS) ?? []).map((word) => {
     if (word.startsWith("'")) return word.slice(1, -1);

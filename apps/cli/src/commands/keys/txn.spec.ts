@@ -1,18 +1,20 @@
 /** The expectations are etcdctl's behavior, which `etcdctl-keys.spec.ts` compares directly. */
 import { toByteString } from '@conclave/base';
 import { CompareResult, CompareTarget } from '@conclave/wire';
+import { CapturedOutput } from '../../testing/cli.js';
 import { splitWords, unquote } from './split-input-line.js';
 import * as txn from './txn.js';
 
-const readCompare = (line: string) => txn.readCompare(line, () => undefined);
-const readOperation = (line: string) => txn.readOperation(line, () => undefined);
+const call = { program: 'etcdctl', err: new CapturedOutput() } as const;
+const readCompare = (line: string) => txn.readCompare(line, call);
+const readOperation = (line: string) => txn.readOperation(line, call);
 
 test('parses the key, target, operator and operand of a comparison', () => {
   const mod = readCompare('mod("a\\x00b") > "7"');
   expect(mod).toMatchObject({ target: CompareTarget.MOD, result: CompareResult.GREATER });
   expect(mod.targetUnion).toEqual({ $case: 'modRevision', modRevision: 7 });
   expect(toByteString(mod.key)).toBe('a\0b');
-  const lease = readCompare('lease( `k`) != "ff" and more');
+  const lease = readCompare('lease( `k`) != "ff" # a comment');
   expect(lease.targetUnion).toEqual({ $case: 'lease', lease: 255n });
   expect(readCompare('val("k") = "x y"').target).toBe(CompareTarget.VALUE);
 });

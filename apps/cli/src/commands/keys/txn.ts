@@ -1,6 +1,9 @@
 /**
  * `txn`: reads comparisons, success requests and failure requests from standard input. An empty
  * line ends each section.
+ *
+ * The unused rest of a line may be a condition or a part of a value, so it is an error. Compatibility
+ * mode ignores it as etcdctl does, except after a comparison, where it accepts only a comment.
  */
 import { EMPTY_BYTES, decodeUtf8, fromByteString } from '@conclave/base';
 import {
@@ -12,6 +15,7 @@ import {
   TxnRequest,
   TxnResponse,
 } from '@conclave/wire';
+import type { CommandCall, Program } from '../../shared/command.js';
 import { type CliFlag } from '../../shared/flags/flag-table.js';
 import { type Flags, parseGoInt, readEtcdctlFlags } from '../../shared/flags/parse-flags.js';
 import { goQuote } from '../../shared/print/go-format.js';
@@ -20,7 +24,7 @@ import { type CommandArguments, etcdctlCommand } from '../../shared/subcommand/e
 import { readKeys } from '../../shared/subcommand/key-selection.js';
 import {
   QUOTE_ADVICE,
-  type UnusedHandler,
+  unexpectedArguments,
   unusedHandler,
 } from '../../shared/subcommand/unused-arguments.js';
 import { InputLines } from '../../shared/terminal/standard-input.js';
@@ -28,19 +32,23 @@ import { DEL, GET, PUT, TXN } from './flags.js';
 import { readDel } from './del.js';
 import { readRange } from './get.js';
 import { readPut } from './put.js';
-import { inputError, splitWords, unquote } from './split-input-line.js';
+import { hasUnmatchedQuote, inputError, splitWords, unquote } from './split-input-line.js';
 
 const LINE_BYTES_MAX = 512 * 1024 * 1024;
 
-const OPERATIONS: Readonly<
-  Record<string, readonly [readonly CliFlag[], (line: CommandArguments) => RequestOp['request']]>
-> = {
+type Caller = Pick<CommandCall, 'program' | 'err'>;
+type RequestReader = (line: CommandArguments, program: Program) => RequestOp['request'];
+
+const OPERATIONS: Readonly<Record<string, readonly [readonly CliFlag[], RequestReader]>> = {
   get: [GET, (line) => ({ $case: 'requestRange', requestRange: readGet(line) })],
   // Standard input holds the transaction, so it cannot also supply a value.
   put: [PUT, (line) => ({ $case: 'requestPut', requestPut: readPut(line, () => EMPTY_BYTES) })],
   del: [
     DEL,
-    (line) => ({ $case: 'requestDeleteRange', requestDeleteRange: readDel(line).request }),
+    (line, program) => ({
+      $case: 'requestDeleteRange',
+      requestDeleteRange: readDel(line, program).request,
+    }),
   ],
 };
 
@@ -55,14 +63,14 @@ export const txnCommand = etcdctlCommand({
   responseType: TxnResponse,
   read: ({ flags, words }, call) => {
     if (words.length > 0) throw new ArgumentError('txn command does not accept argument');
-    return { isInteractive: flags.bool('interactive'), onUnused: unusedHandler(call) };
+    return { isInteractive: flags.bool('interactive'), call };
   },
-  run: async ({ isInteractive, onUnused }, { endpoints, printer, out }) => {
+  run: async ({ isInteractive, call }, { endpoints, printer, out }) => {
     const input = new InputLines(LINE_BYTES_MAX);
-    const part = <T>(title: string, read: (line: string, onUnused: UnusedHandler) => T): T[] => {
+    const part = <T>(title: string, read: (line: string, call: Caller) => T): T[] => {
       if (isInteractive) out.line(title);
       out.flush();
-      return readPart(input, (line) => read(line, onUnused));
+      return readPart(input, (line) => read(line, call));
     };
     const request = TxnRequest.create({
       compare: part('compares:', readCompare),
@@ -84,7 +92,10 @@ function readPart<T>(input: InputLines, read: (line: string) => T): T[] {
 }
 
 /** Parses one request, which has the syntax of the `get`, `put` or `del` subcommand. */
-export function readOperation(line: string, onUnused: UnusedHandler): RequestOp {
+export function readOperation(line: string, call: Caller): RequestOp {
+  const isStrict = call.program === 'conclavectl';
+  if (isStrict && hasUnmatchedQuote(line))
+    throw new ArgumentError(`unmatched quote in txn request: ${shown(line)}`);
   const words = splitWords(line);
   if (words.length < 2) throw inputError(`invalid txn compare request: ${shown(line)}`);
   const named = Object.entries(OPERATIONS).find(([name]) => name.startsWith(words[0] as string));
@@ -97,8 +108,10 @@ export function readOperation(line: string, onUnused: UnusedHandler): RequestOp 
     throw inputError(`invalid txn request: ${shown(line)}`);
   }
   const given = flags.words.map(fromByteString);
-  const request = read({ flags, words: given });
-  onUnused(given.slice(2), QUOTE_ADVICE, named[0] === 'put');
+  const request = read({ flags, words: given }, call.program);
+  const unused = given.slice(2);
+  if (isStrict && unused.length > 0) throw unexpectedArguments(unused, QUOTE_ADVICE);
+  unusedHandler(call)(unused, QUOTE_ADVICE);
   return { request };
 }
 
@@ -107,6 +120,8 @@ function shown(line: string): string {
 }
 
 // Parses a comparison of `txn`, such as `mod("key") > "0"`. All strings here are byte strings.
+
+const COMPARISON_ADVICE = 'Write one comparison per line. All of them must hold.';
 
 const RESULTS: Readonly<Record<string, CompareResult>> = {
   '=': CompareResult.EQUAL,
@@ -129,7 +144,7 @@ const NUMBERS: Readonly<Record<string, readonly [CompareTarget, string]>> = {
   lease: [CompareTarget.LEASE, 'lease'],
 };
 
-export function readCompare(line: string, onUnused: UnusedHandler): Compare {
+export function readCompare(line: string, call: Caller): Compare {
   const open = line.indexOf('(');
   if (open < 0) throw inputError(`malformed comparison: ${line}`);
   const target = line.slice(0, open);
@@ -138,7 +153,12 @@ export function readCompare(line: string, onUnused: UnusedHandler): Compare {
     const got = `${target}(${goQuote(fromByteString(key ?? ''))}) ${sign ?? ''} ""`;
     throw inputError(`malformed comparison: ${line}; got ${got}`);
   }
-  onUnused(rest === '' ? [] : [fromByteString(rest)], 'Write one comparison per line.');
+  if (rest !== '') {
+    const unused = [fromByteString(rest)];
+    const isIgnored = call.program !== 'conclavectl' && rest.startsWith('#');
+    if (!isIgnored) throw unexpectedArguments(unused, COMPARISON_ADVICE);
+    unusedHandler(call)(unused, COMPARISON_ADVICE);
+  }
   const compare = { key: fromByteString(key), result: RESULTS[sign] ?? -1 };
   const of = NUMBERS[target];
   const isValue = target === 'val' || target === 'value';

@@ -24,14 +24,21 @@ export type UnusedHandler = (
 export function unusedHandler(call: Pick<CommandCall, 'program' | 'err'>): UnusedHandler {
   return (unused, advice, followsValue = false) => {
     if (unused.length === 0) return;
-    const what = `argument${unused.length === 1 ? '' : 's'} ${unused.map(goQuote).join(' ')}`;
+    const what = argumentsText(unused);
     if (call.program !== 'conclavectl') {
       return printHint(call.err, `ignored the ${what}, as ${call.program} does. ${advice}`);
     }
-    if (followsValue && continuesValue(unused))
-      throw new ArgumentError(`unexpected ${what}`, advice);
+    if (followsValue && continuesValue(unused)) throw unexpectedArguments(unused, advice);
     call.err.print(`Warning: ignored the ${what}. ${advice}`);
   };
+}
+
+export function unexpectedArguments(unused: readonly Word[], advice: string): ArgumentError {
+  return new ArgumentError(`unexpected ${argumentsText(unused)}`, advice);
+}
+
+function argumentsText(words: readonly Word[]): string {
+  return `argument${words.length === 1 ? '' : 's'} ${words.map(goQuote).join(' ')}`;
 }
 
 /** False for an empty shell variable, the `true` of `--prev-kv true`, and a comment. */
