@@ -85,7 +85,7 @@ interface RollbackTarget {
   readonly revision: number;
 }
 
-const DELETE_LEASED = 'Also delete later keys that are attached to a lease';
+const DELETE_LEASED = 'Also roll back keys that were attached to a lease later';
 
 interface RollbackDialogProps extends RollbackTarget {
   readonly onClose: () => void;

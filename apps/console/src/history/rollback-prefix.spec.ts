@@ -1,5 +1,5 @@
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
-import type { RollbackRules } from '@conclave/diff-export';
+import { type RollbackRules, leaseToUndo } from '@conclave/diff-export';
 import { Client, KvService, prefix } from '@conclave/sdk';
 import { MemoryMember } from '../../../../libs/client/sdk/src/testing/memory-member.js';
 import { type RollbackPreview, previewRollback, rollBack } from './rollback-prefix.js';
@@ -95,4 +95,34 @@ test('restores a key with its lease, and by default only while that lease exists
   await apply(await preview(revision, { restoreExpired: true }));
   expect((await contents()).slice(1, 3)).toEqual(['app/expired=1', 'app/expiring=1']);
   expect((await preview(revision, { restoreExpired: true })).steps).toEqual([]);
+});
+
+test('leaves a key to the owner that has attached it to a lease since the revision', async () => {
+  const grant = () => client.lease({ ttl: 600 });
+  const [former, expired, owner] = [await grant(), await grant(), await grant()];
+  await client.kv.put('app/expired', 'old', { lease: expired });
+  await client.kv.put('app/former', 'old', { lease: former });
+  await client.kv.put('app/permanent', 'old');
+  await client.kv.put('app/same', 'old', { lease: owner });
+  const revision = await currentRevision();
+  await expired.revoke();
+  for (const name of ['expired', 'former', 'permanent', 'same']) {
+    await client.kv.put(`app/${name}`, 'new', { lease: owner });
+  }
+  await apply(await preview(revision, { restoreExpired: true }));
+  expect(await contents()).toEqual([
+    'app/expired=new leased',
+    'app/former=new leased',
+    'app/permanent=new leased',
+    'app/same=old leased',
+  ]);
+
+  const plan = await preview(revision, { restoreExpired: true, deleteLeased: [owner.id] });
+  expect(plan.steps.map(leaseToUndo)).toEqual([0n, former.id, 0n]);
+  await apply(plan);
+  expect((await contents()).slice(0, 3)).toEqual([
+    'app/expired=old',
+    'app/former=old leased',
+    'app/permanent=old',
+  ]);
 });

@@ -22,7 +22,7 @@ withBrowser('rolls back a prefix, except for a key that changes after the previe
   try {
     await page.click(`Roll back to revision ${revision}…`);
     await page.waitForText(/4 keys will change:\s+revert\s+app\/changed\s+restore\s+app\/deleted/);
-    await page.waitForText(/skip\s+app\/lock\s+it was created later and is attached to a lease/);
+    await page.waitForText(/skip\s+app\/lock\s+it was attached to a lease later/);
     await page.click('revert app/changed');
     await page.waitForText(/-bad\s+\+<good>/);
     expect(await page.violations()).toEqual([]);

@@ -7,6 +7,7 @@ const step = (key: string, bytes = 1): RollbackStep => ({
   key: encodeUtf8(key),
   modRevision: 0,
   grows: true,
+  changesLease: false,
   target: { value: new Uint8Array(bytes), lease: 0n },
 });
 

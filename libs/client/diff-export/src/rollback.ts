@@ -20,13 +20,13 @@ export interface RollbackRules {
   readonly keepNew: boolean;
   /** Restore keys whose lease has expired, without a lease. */
   readonly restoreExpired: boolean;
-  /** The leases whose keys are deleted like any other if they were created after the target. */
+  /** The leases whose keys are rolled back like any other, even if they were attached after the target. */
   readonly deleteLeased?: readonly bigint[] | 'all';
 }
 
 /**
  * - `lease-expired`: the key's lease at the target no longer exists.
- * - `new-with-lease`: the key is newer than the target and is attached to a lease. It is typically a
+ * - `new-with-lease`: the key was attached to its lease after the target. It is typically a
  *   lock or the registration of a running process.
  * - `new`: the key is newer than the target, and `keepNew` is set.
  * - `conflict`: another client changed the key after the preview.
@@ -35,7 +35,7 @@ export type SkipReason = 'lease-expired' | 'new-with-lease' | 'new' | 'conflict'
 
 export const SKIP_REASON_TEXTS: Readonly<Record<SkipReason, string>> = {
   'lease-expired': 'its lease has expired or was revoked',
-  'new-with-lease': 'it was created later and is attached to a lease',
+  'new-with-lease': 'it was attached to a lease later',
   new: 'it was created later',
   conflict: 'it changed after the preview',
 };
@@ -56,6 +56,8 @@ export interface RollbackStep {
   readonly target: KeyContent | null;
   /** Whether the step adds a key or enlarges a value. */
   readonly grows: boolean;
+  /** Whether the target's lease differs from the key's lease in the preview. */
+  readonly changesLease: boolean;
 }
 
 type KeyContent = Pick<KeyValue, 'value' | 'lease'>;
@@ -72,11 +74,13 @@ export async function* planRollback(
   for await (const change of changesBetween(states.current, states.target, hasSameContent)) {
     const { before, after } = change;
     const { key, lease } = assertDefined(after ?? before, 'a change has a key');
-    if (after === null) {
-      const mayDelete = lease === 0n || deleteLeased === 'all' || deleteLeased.includes(lease);
-      const skipReason = keepNew ? 'new' : mayDelete ? null : 'new-with-lease';
-      yield { key, before, after, skipReason };
-    } else if (await leaseExists(lease)) {
+    const owner = before?.lease ?? 0n;
+    const hasNewOwner = owner !== 0n && owner !== after?.lease;
+    if (after === null && keepNew) {
+      yield { key, before, after, skipReason: 'new' };
+    } else if (hasNewOwner && deleteLeased !== 'all' && !deleteLeased.includes(owner)) {
+      yield { key, before, after, skipReason: 'new-with-lease' };
+    } else if (after === null || (await leaseExists(lease))) {
       yield { key, before, after, skipReason: null };
     } else {
       const detached = { ...after, lease: 0n };
@@ -89,12 +93,13 @@ export async function* planRollback(
 
 export function stepOf({ key, before, after }: PlannedChange): RollbackStep {
   const grows = (after?.value.length ?? -1) > (before?.value.length ?? -1);
-  return { key, modRevision: before?.modRevision ?? 0, target: after, grows };
+  const changesLease = (after?.lease ?? 0n) !== (before?.lease ?? 0n);
+  return { key, modRevision: before?.modRevision ?? 0, target: after, grows, changesLease };
 }
 
 /** Returns the lease that an undo of this step must name in `deleteLeased`, or 0n. */
-export function leaseToUndo({ modRevision, target }: RollbackStep): bigint {
-  return modRevision === 0 ? (target?.lease ?? 0n) : 0n;
+export function leaseToUndo({ changesLease, target }: RollbackStep): bigint {
+  return changesLease ? (target?.lease ?? 0n) : 0n;
 }
 
 /** Null means that the key does not exist. */

@@ -9,9 +9,9 @@ export const ROLLBACK_COMMANDS = clusterCommands('files', {
     about: `Shows the changes, asks for confirmation, and writes them as new revisions. It uses the
 cluster's history or, if that has been compacted, the continuous backup at --from.
 
-Keys that were created after the point are deleted, unless they are attached to a lease. Keys whose
-lease has expired are not restored. A key that changes after the preview is not overwritten; it is
-reported, and the exit code is 3.`,
+Keys that were created after the point are deleted. A key that was attached to a lease after the
+point is left to its owner, and a key whose lease has expired is not restored. A key that changes
+after the preview is not overwritten; it is reported, and the exit code is 3.`,
     examples: [
       'rollback app/ --to-revision 120 --dry-run',
       'rollback app/ --to-time 10m',

@@ -16,7 +16,7 @@ export const ROLLBACK = [
       'delete-leased',
       'IDS',
       '',
-      'also delete later keys that are attached to these leases, or to all',
+      'also delete or overwrite keys that were attached later to these leases, or to all',
     ],
     ['restore-expired', '', '', 'restore keys whose lease has expired, without a lease'],
     ['yes', '', '', 'do not ask for confirmation', 'y'],

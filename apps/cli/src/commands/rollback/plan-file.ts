@@ -3,7 +3,7 @@
  * depend on their number and a compaction in between does no harm.
  *
  * Each record is a 32-bit length and a `KeyValue`, whose version is 0 for a deletion, and 2 for a step
- * that grows.
+ * that grows. Its creation revision is 1 if the step changes the lease.
  */
 import { readSync } from 'node:fs';
 import { assertEq } from '@conclave/base';
@@ -21,10 +21,13 @@ export class PlanFile {
     return this.#count;
   }
 
-  add({ key, modRevision, target, grows }: RollbackStep): void {
+  add({ key, modRevision, target, grows, changesLease }: RollbackStep): void {
     const content =
       target === null ? {} : { value: target.value, lease: target.lease, version: grows ? 2 : 1 };
-    const record = KeyValue.encode(KeyValue.create({ key, modRevision, ...content }));
+    const createRevision = Number(changesLease);
+    const record = KeyValue.encode(
+      KeyValue.create({ key, modRevision, createRevision, ...content }),
+    );
     const length = Buffer.alloc(LENGTH_BYTES);
     length.writeUInt32LE(record.length);
     this.#file.append(Buffer.concat([length, record]));
@@ -46,7 +49,14 @@ export class PlanFile {
     for (let left = this.#count; left > 0; left--) {
       const kv = KeyValue.decode(read(read(LENGTH_BYTES).readUInt32LE()));
       const { key, modRevision, version } = kv;
-      yield { key, modRevision, target: version === 0 ? null : kv, grows: version === 2 };
+      const target = version === 0 ? null : kv;
+      yield {
+        key,
+        modRevision,
+        target,
+        grows: version === 2,
+        changesLease: kv.createRevision === 1,
+      };
     }
   }
 
