@@ -9,6 +9,7 @@ import {
   callerOf,
   checkDeclaration,
   checkGateways,
+  checkNoRemovals,
   checkQuotas,
   checkRootAccess,
 } from './check-declaration.js';
@@ -40,12 +41,17 @@ async function apply(context: NativeContext): Promise<void> {
     flags.bool('initial'),
   ];
   if (isInitial && !(await needsInitialRun(endpoints)))
-    return skipInitialRun(context, file, readDeclaration(file, { skipsPasswords: true }));
-  const wanted = readDeclaration(file);
+    return skipInitialRun(
+      context,
+      file,
+      readDeclaration(file, { skipsPasswords: true }).declaration,
+    );
+  const { declaration: wanted, mayBeTruncated } = readDeclaration(file);
   if (Array.isArray(wanted)) throw invalid(file, wanted);
   const options = { prunes, isInitial, caller: callerOf(context) };
   const plan = await compare(endpoints, wanted, options);
   const problems = [
+    ...(mayBeTruncated ? checkNoRemovals(plan.changes) : []),
     ...plan.problems,
     ...checkDeclaration(
       wanted,

@@ -8,7 +8,7 @@ import { ClusterService, InsightService, SERVER_PROOF_REMEDY } from '@conclave/w
 import { settingOf } from '../../shared/connection/connection-settings.js';
 import type { NativeContext } from '../../shared/subcommand/native-command.js';
 import { httpGet } from '../doctor/inspect-member.js';
-import { shown } from './change.js';
+import { type Change, shown } from './change.js';
 import { type ClusterState, type Declaration, ROOT } from './declaration.js';
 import { missingKeys } from './plan-data.js';
 
@@ -63,6 +63,15 @@ export function checkDeclaration(
       );
   }
   return problems;
+}
+
+/** For an input that may be truncated: an entry that it omits may be in the missing part. */
+export function checkNoRemovals(changes: readonly Change[]): string[] {
+  const removal = changes.find(({ text }) => text.startsWith('-'));
+  if (removal === undefined) return [];
+  return [
+    `the input is a pipe that may have been truncated, and it would make the change "${removal.text}"; end it with the line "...", as in <(COMMAND && echo ...), or use a regular file`,
+  ];
 }
 
 /** An omitted user may have been removed from the file, unless that has only keys and quotas. */

@@ -11,6 +11,7 @@ exactly what the file declares. If the file omits an existing user or password, 
 authentication disabled without stating it, the command changes nothing and prints the choices.
 It never overwrites or deletes a key, and warns first if a user will briefly lose access that the
 file keeps. It enables authentication only if root can then log in.
+It removes nothing if the input is a pipe of YAML whose last line is not "...".
 It exits with code 3 if it refuses the file. export -w yaml writes this form:
 
   authentication: true

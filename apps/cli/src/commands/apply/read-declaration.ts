@@ -1,7 +1,8 @@
-/** Reads the file of `apply` from disk or standard input. */
+/** Reads the file of `apply` from disk, a pipe or standard input. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { encodeUtf8 } from '@conclave/base';
+import { encodeUtf8, fileText } from '@conclave/base';
+import { isStandardInput } from '../../shared/input/file-argument.js';
 import { describeFileError } from '../../shared/subcommand/errors.js';
 import { readAllInput } from '../../shared/terminal/standard-input.js';
 import { parseDeclaration, parseUserNames } from './declaration-file.js';
@@ -9,21 +10,45 @@ import type { Declaration } from './declaration.js';
 import { FILE_BYTES_MAX } from './read-yaml.js';
 
 const CHUNK_BYTES = 64 * 1024;
+/** What a shell substitutes for `<(…)`. */
+const DESCRIPTOR_PATH = /^\/(dev|proc\/self)\/fd\//;
 
-/** Returns the declaration, or all errors in it. With `skipsPasswords`, each password is a placeholder. */
-export function readDeclaration(
-  file: string,
-  { skipsPasswords = false } = {},
-): Declaration | string[] {
+export interface DeclarationInput {
+  /** The declaration, or all errors in it. */
+  readonly declaration: Declaration | string[];
+  /** The input is a pipe without an end marker. Most prefixes of a YAML file are valid YAML. */
+  readonly mayBeTruncated: boolean;
+}
+
+/** With `skipsPasswords`, each password is a placeholder. */
+export function readDeclaration(file: string, { skipsPasswords = false } = {}): DeclarationInput {
+  const isStdin = isStandardInput(file);
+  const directory = isStdin || DESCRIPTOR_PATH.test(file) ? '.' : path.dirname(file);
+  // Several users can share a password file, which may be a pipe too.
+  const passwords = new Map<string, Uint8Array>();
+  const readPassword = (name: string): Uint8Array => {
+    const resolved = path.resolve(directory, name);
+    const bytes = passwords.get(resolved) ?? readBounded(resolved);
+    passwords.set(resolved, bytes);
+    return bytes;
+  };
   try {
-    return parseDeclaration(
-      file === '-' ? readAllInput(FILE_BYTES_MAX) : readBounded(file),
-      (name) =>
-        skipsPasswords ? encodeUtf8('?') : readBounded(path.resolve(path.dirname(file), name)),
-    );
+    const bytes = isStdin ? readAllInput(FILE_BYTES_MAX) : readBounded(file);
+    const isRegular = (isStdin ? fs.fstatSync(0) : fs.statSync(file)).isFile();
+    return {
+      declaration: parseDeclaration(bytes, skipsPasswords ? () => encodeUtf8('?') : readPassword),
+      mayBeTruncated: !isRegular && !hasEndMarker(bytes),
+    };
   } catch (error) {
-    return [describeFileError(error)];
+    return { declaration: [describeFileError(error)], mayBeTruncated: false };
   }
+}
+
+/** The marker is YAML's `...`, or the closing brace of JSON, without which the document is invalid. */
+function hasEndMarker(bytes: Uint8Array): boolean {
+  const file = fileText(bytes);
+  const text = file.ok ? file.text.trim() : '';
+  return text.startsWith('{') || text.endsWith('\n...');
 }
 
 /** Returns the names of the declared users, or the reason why the file is not valid YAML. */

@@ -67,7 +67,7 @@ function isMemberHealthy(): Promise<boolean> {
 /** For `doctor`: the first run may have failed, and a restore can disable authentication. */
 export async function checkInitialAccess(endpoints: Endpoints, file: string): Promise<string> {
   if (!existsSync(file)) return '';
-  const wanted = readDeclaration(file, { skipsPasswords: true });
+  const wanted = readDeclaration(file, { skipsPasswords: true }).declaration;
   if (!(await endpoints.request(AuthService.authStatus, {})).enabled)
     return openClusterProblem(file, wanted);
   if (!(await needsInitialRun(endpoints))) return '';
