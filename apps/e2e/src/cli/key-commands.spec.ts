@@ -278,8 +278,8 @@ describe.each([
         .split('\n')
         .slice(0, KEYS / 2)
         .join('\n');
-      const cut = await ctl(['import', '-'], `${half}\n`);
-      expect([cut.code, cut.stderr]).toEqual([1, expect.stringContaining('was truncated')]);
+      // Without its header, the part is a valid file.
+      await ctl(['import', '-'], half.slice(half.indexOf('\n')));
       const part = (await all()).rows.length;
       expect(part).toBeGreaterThan(0);
       const result = await ctl(['import', file]);
@@ -323,6 +323,71 @@ describe.each([
       writeFileSync(file, readFileSync(file, 'utf8').split('\n').slice(0, 2).join('\n'));
       const result = await ctl(['import', file]);
       expect([result.code, await value('a')]).toEqual([1, 'changed']);
+    });
+
+    test('truncated standard input changes nothing', async () => {
+      await fill(5 * PUTS_TOGETHER);
+      await exported();
+      await client.deleteRange({ key: encodeUtf8('k/'), rangeEnd: encodeUtf8('k0') });
+      const lines = readFileSync(file, 'utf8').split('\n');
+      const { code, stderr } = await ctl(['import', '-'], lines.slice(0, -2).join('\n'));
+      expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('truncated') });
+      expect((await all()).rows).toHaveLength(0);
+    });
+
+    test('import neither creates, overwrites nor deletes a key with a lease', async () => {
+      const [, lease = ''] = (await ctl(['lease', 'grant', '600'])).stdout.split(' ');
+      const hold = (key: string) => ctl(['put', key, 'held', '--lease', lease]);
+      await put('app/color', 'blue');
+      await put('app/taken', 'old');
+      await put('app/taken-large', 'x'.repeat(700_000));
+      await hold('app/released');
+      await exported('app/', '--prefix');
+      await ctl(['del', 'app/', '--prefix']);
+      await put('app/other', 'new');
+      for (const key of ['app/lock', 'app/taken', 'app/taken-large']) await hold(key);
+      const args = ['import', file, '--delete-others'];
+      const trial = await ctl([...args, '--dry-run', '-w', 'json']);
+      expect(trial.stdout).toBe(
+        '{"change":"put","key":"app/color"}\n{"change":"delete","key":"app/other"}\n' +
+          '{"written":1,"left":0,"leased":4,"deleted":1}\n',
+      );
+      expect((await ctl(args)).stdout).toBe(
+        '1 key written, 0 unchanged, 1 deleted, 4 with a lease skipped\n',
+      );
+      expect(await value('app/color')).toBe('blue');
+      expect(await value('app/taken')).toBe('held');
+      await ctl(['lease', 'revoke', lease]);
+      expect((await ctl(['get', 'app/', '--prefix'])).stdout).toBe('app/color\nblue\n');
+    });
+
+    test('--delete-others deletes more keys than fit into one transaction', async () => {
+      await put('k/kept', '1');
+      await exported('k/', '--prefix');
+      await fill(3 * PUTS_TOGETHER);
+      const { stdout } = await ctl(['import', file, '--delete-others']);
+      expect(stdout).toBe('0 keys written, 1 unchanged, 300 deleted\n');
+    });
+
+    test('an empty prefix does not widen an import to every key', async () => {
+      await put('app/a', '1');
+      const [prefixed, whole] = [await ctl(['export', 'app/', '--prefix']), await ctl(['export'])];
+      await put('other', '2');
+      const cases = [
+        [prefixed, ['--prefix', 'app/', '--dest-prefix', '', '--delete-others'], '--all-keys'],
+        [whole, ['--delete-others'], '--all-keys'],
+        [whole, ['--prefix', ''], 'omit the flag'],
+        [whole, ['--all-keys'], 'requires --delete-others'],
+      ] as const;
+      const before = await all();
+      for (const [{ stdout }, flags, advice] of cases) {
+        writeFileSync(file, stdout);
+        const { code, stderr } = await ctl(['import', file, ...flags]);
+        expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining(advice) });
+      }
+      expect(await all()).toEqual(before);
+      const { stdout } = await ctl(['import', file, '--delete-others', '--all-keys']);
+      expect(stdout).toBe('0 keys written, 1 unchanged, 1 deleted\n');
     });
 
     test('import can change the prefix, skip existing keys, delete other keys and do a dry run', async () => {

@@ -108,6 +108,7 @@ const ARGUMENTS: readonly (readonly [string, RegExp])[] = [
   ['etcdutl hashkv @backup.db', /^\d+, 3, /],
   ['recover restore @backup.db -- --data-dir $OUT', /revision 3\b/],
   ['apply @access.yml --dry-run', /\+ key initial/],
+  ['import @app.jsonl --delete-others', /^0 keys written, 2 unchanged\n$/],
 ];
 
 const TLS = '--cacert @ca.crt --cert @client.crt --key @client.key';
@@ -220,4 +221,43 @@ describe('a truncated pipe', () => {
     });
     expect(existsSync(at('cut'))).toBe(false);
   });
+
+  test.each([0, 1, 2])('with %i lines of an export changes no key', async (lines) => {
+    await ok('put cut/a old');
+    await ok('put cut/other old');
+    const flags = '--prefix app/ --dest-prefix cut/ --delete-others';
+    expect((await ctl(`import <(head -n ${lines} app.jsonl) ${flags}`)).code).toBe(1);
+    expect(await ok('get cut/ --prefix')).toBe('cut/a\nold\ncut/other\nold\n');
+  });
+
+  test('of a declaration removes nothing, unless it has an end marker', async () => {
+    writeFileSync(
+      at('roles.yml'),
+      'authentication: false\nusers: {}\nroles:\n  one: {}\n  two: {}\n',
+    );
+    const apply = 'apply --prune';
+    await ok('apply --prune=false @roles.yml');
+    for (const input of ['<(head -n 4 roles.yml)', '- < <(head -n 4 roles.yml)']) {
+      const { code, stderr } = await ctl(`${apply} ${input}`);
+      expect({ code, stderr }).toEqual({ code: 3, stderr: expect.stringContaining('"..."') });
+    }
+    expect(await ok('role list')).toBe('one\ntwo\n');
+    writeFileSync(at('one.yml'), 'authentication: false\nusers: {}\nroles:\n  one: {}\n');
+    const complete = [
+      'one.yml',
+      '- <one.yml',
+      '<(cat one.yml && echo ...)',
+      `<(echo '{"authentication":false,"users":{},"roles":{"one":{}}}')`,
+    ];
+    for (const input of complete)
+      expect(await ok(`${apply} --dry-run ${input}`)).toContain('- role two');
+  });
+});
+
+test('a piped declaration finds password files in the working directory, and reads each once', async () => {
+  const users =
+    'a: { passwordFile: password }, b: { passwordFile: /dev/fd/3 }, c: { passwordFile: /dev/fd/3 }';
+  writeFileSync(at('users.yml'), `authentication: false\nusers: { ${users} }\n`);
+  const output = await ok('apply @users.yml --prune=false --dry-run 3< @password');
+  expect(output.match(/with a password/g)).toHaveLength(3);
 });

@@ -139,8 +139,8 @@ describe.each([
     }
     const admin = await UserSession.open(endpointOf(member), saved.backup.admin);
     const readValues = async () =>
-      (await listKeys(admin)).map(({ key, value }) => ({ key, value }));
-    const restored = await readValues();
+      (await listKeys(admin)).map(({ key, value, lease }) => ({ key, value, lease }));
+    const restored = (await readValues()).filter(({ lease }) => lease === undefined);
     await admin.call('kv/deleterange', { key: 'AA==', range_end: 'AA==' });
     await conclavectl('import', at('export.jsonl'), ...connection);
     expect(await readValues()).toEqual(restored);

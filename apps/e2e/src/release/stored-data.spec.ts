@@ -5,7 +5,7 @@
  * A data directory records its members' URLs, so those members listen on the loopback addresses that
  * were stored with the data. Only one run of this file can be active on a machine.
  */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Status } from '@conclave/base';
@@ -245,7 +245,15 @@ describe('backups, exports and discovery registries', () => {
     const exports = join(directory, '8a0dfd4/j-export');
     const endpoint = await startNewMember();
     const connection = ['--endpoints', endpoint, '--command-timeout', '30s'];
-    await conclavectl('import', join(exports, file), ...connection);
+    const text = readFileSync(join(exports, file), 'utf8');
+    const leases = /,"lease":"\w+"/g;
+    const output = await conclavectl('import', join(exports, file), '-w', 'json', ...connection);
+    expect(JSON.parse(output)).toMatchObject({ leased: text.match(leases)?.length ?? 0 });
+    // The recorded hash includes the keys with a lease.
+    const unleased = join(exports, `unleased-${file}`);
+    writeFileSync(unleased, text.replace(leases, ''));
+    const rest = await conclavectl('import', unleased, '-w', 'json', ...connection);
+    expect(JSON.parse(rest).written).toBe(JSON.parse(output).leased);
     const kvs = await listKeys(new UserSession(endpoint));
     expect({
       keys: kvs.length,

@@ -20,7 +20,7 @@ test.each([
   const line = lineOf(key, value);
   // oxlint-disable-next-line no-control-regex
   expect(line).toMatch(/^[^\x00-\x1f\x7f-\x9f\u2028-\u202e]*$/);
-  expect(readLine(line)).toEqual({ type: 'entry', entry: { key, value } });
+  expect(readLine(line)).toEqual({ type: 'entry', entry: { key, value, hasLease: false } });
 });
 
 test('matches the documented format', () => {

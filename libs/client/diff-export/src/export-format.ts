@@ -6,8 +6,9 @@
  *     {"key":"app/b","value_base64":"/w==","create_revision":8,"mod_revision":8,"version":1}
  *
  * Bytes that are not valid UTF-8 are written as base64, in a field with the suffix `_base64`. A key
- * with a lease also has `"lease"`, the ID in hex. An import needs only the key and value, and the
- * header is optional. The format is stable: any change that breaks readers increments `version`.
+ * with a lease also has `"lease"`, the ID in hex. An import skips such a key. It needs only the key and
+ * value of the others, and the header is optional. The format is stable: any change that breaks readers
+ * increments `version`.
  */
 import {
   decodeBase64,
@@ -36,9 +37,14 @@ export interface FileEntry {
   readonly value: Uint8Array;
 }
 
+export interface ExportedEntry extends FileEntry {
+  /** The key was attached to a lease when it was exported. */
+  readonly hasLease: boolean;
+}
+
 export type FileRecord =
   | { readonly type: 'head'; readonly head: ExportHeader }
-  | { readonly type: 'entry'; readonly entry: FileEntry }
+  | { readonly type: 'entry'; readonly entry: ExportedEntry }
   /** The reason why the record is invalid. */
   | string;
 
@@ -59,7 +65,12 @@ export function readRecord(fields: unknown): FileRecord {
   if (key === null) return fieldError(fields, 'key');
   if (key.length === 0) return 'the key must not be empty';
   if (value === null) return fieldError(fields, 'value');
-  return { type: 'entry', entry: { key, value } };
+  return { type: 'entry', entry: { key, value, hasLease: hasLease(fields) } };
+}
+
+/** An export has the ID in hex, etcdctl as a number, and etcd's JSON gateway as a decimal string. */
+export function hasLease({ lease }: JsonFields): boolean {
+  return typeof lease === 'string' ? !/^0*$/.test(lease) : Boolean(lease);
 }
 
 function fieldError(fields: JsonFields, name: string): string {

@@ -5,9 +5,10 @@
 import { compareBytes, concatBytes, decodeBase64, encodeUtf8 } from '@conclave/base';
 import {
   type ExportHeader,
-  type FileEntry,
+  type ExportedEntry,
   type JsonFields,
   fieldTypeError,
+  hasLease,
   isJsonObject,
   readRecord,
 } from './export-format.js';
@@ -29,7 +30,7 @@ export interface ImportFileSummary {
   readonly bytes: number;
 }
 
-export interface ImportEntry extends FileEntry {
+export interface ImportEntry extends ExportedEntry {
   /** The line on which the JSON value that contains this entry starts. */
   readonly line: number;
   /** How much of the file has been read so far, for progress reports. */
@@ -46,15 +47,25 @@ export function beginsWith(key: Uint8Array, prefix: Uint8Array): boolean {
   return key.length >= prefix.length && compareBytes(key.subarray(0, prefix.length), prefix) === 0;
 }
 
-/** Reads the whole file, so that an invalid one is rejected before anything is written. */
+/**
+ * Reads the whole file, so that an invalid one is rejected before anything is written. `check` may
+ * reject an entry by throwing.
+ */
 export async function validateImportFile(
   name: string,
   chunks: AsyncIterable<Uint8Array>,
+  check: (entry: ImportEntry) => void = () => undefined,
 ): Promise<ImportFileSummary> {
   const entries = readImportFile(name, chunks);
   for (;;) {
     const next = await entries.next();
     if (next.done) return next.value;
+    try {
+      check(next.value);
+    } catch (error) {
+      // This closes `chunks`, and throws the error again.
+      await entries.throw(error);
+    }
   }
 }
 
@@ -93,7 +104,7 @@ export async function* readImportFile(
         isSorted &&= compareBytes(lastKey, entry.key) < 0;
         lastKey = entry.key;
         keys++;
-        yield { key: entry.key, value: entry.value, line, bytesRead };
+        yield { key: entry.key, value: entry.value, hasLease: entry.hasLease, line, bytesRead };
       }
     }
   } catch (error) {
@@ -123,7 +134,7 @@ function rejectionError(rejection: Rejection, lineOf: JsonValue['lineOf']): File
   return new FileContentError(`line ${line}: ${entry}${reason}`);
 }
 
-function readValue(value: unknown): ExportHeader | readonly FileEntry[] | Rejection {
+function readValue(value: unknown): ExportHeader | readonly ExportedEntry[] | Rejection {
   if (Array.isArray(value)) return readConsulExport(value);
   if (isEtcdctlResponse(value)) return readEtcdctlResponse(value);
   const record = readRecord(value);
@@ -140,7 +151,7 @@ export function isEtcdctlResponse(value: unknown): value is JsonFields {
 }
 
 /** Reads the output of `etcdctl get -w json`: keys and values are base64, and empty fields are omitted. */
-export function readEtcdctlResponse(response: JsonFields): readonly FileEntry[] | Rejection {
+export function readEtcdctlResponse(response: JsonFields): readonly ExportedEntry[] | Rejection {
   const { kvs = [], more, count = 0 } = response;
   if (!Array.isArray(kvs) || !kvs.every(isJsonObject)) return '"kvs" must be an array of objects';
   if (more === true) {
@@ -164,7 +175,7 @@ export function readEtcdctlResponse(response: JsonFields): readonly FileEntry[] 
  * field distinguishes it from an array of records whose values are text. Consul ignores the case of
  * field names, and its HTTP API capitalizes them.
  */
-export function readConsulExport(items: readonly unknown[]): readonly FileEntry[] | Rejection {
+export function readConsulExport(items: readonly unknown[]): readonly ExportedEntry[] | Rejection {
   const records = items.map((item) => {
     if (!isJsonObject(item)) return null;
     return Object.fromEntries(Object.entries(item).map(([name, v]) => [name.toLowerCase(), v]));
@@ -190,15 +201,15 @@ function readEntries(
   items: readonly JsonFields[],
   decodeKey: (text: string) => Uint8Array | null,
   expectedKey: string,
-): readonly FileEntry[] | Rejection {
-  const entries: FileEntry[] = [];
+): readonly ExportedEntry[] | Rejection {
+  const entries: ExportedEntry[] = [];
   for (const [index, item] of items.entries()) {
     const [keyText, valueText] = [item['key'], item['value'] ?? ''];
     const key = typeof keyText === 'string' && keyText !== '' ? decodeKey(keyText) : null;
     if (key === null) return { index, reason: fieldTypeError('key', expectedKey, keyText) };
     const value = typeof valueText === 'string' ? decodeBase64(valueText) : null;
     if (value === null) return { index, reason: '"value" must be a base64 string' };
-    entries.push({ key, value });
+    entries.push({ key, value, hasLease: hasLease(item) });
   }
   return entries;
 }

@@ -7,7 +7,7 @@ const entry = (key: string, bytes = 1): { key: Uint8Array; value: Uint8Array } =
 };
 
 test('limits a batch by operations and bytes, and rejects a duplicate key', () => {
-  const batch = new ImportBatch(rules, 4);
+  const batch = new ImportBatch(rules, 5);
   expect(['a', 'b', 'a'].map((key) => batch.add(entry(key)))).toEqual([true, true, false]);
   expect(['c', 'd'].map((key) => batch.add(entry(key)))).toEqual([true, false]);
   const large = new ImportBatch(rules, 4);

@@ -1,6 +1,9 @@
 /**
  * Writes the keys of an import. Every request is idempotent, so the store may retry it after a
  * failover.
+ *
+ * A key with a lease belongs to its owner, and would become permanent if it were written. The importer
+ * skips a key that has a lease in the file, or in the cluster when the transaction is applied.
  */
 import { EMPTY_BYTES, assertDefined, equalBytes } from '@conclave/base';
 import {
@@ -10,10 +13,11 @@ import {
   type KeyValue,
   PutRequest,
   type RequestOp,
+  type ResponseOp,
   TxnRequest,
   type TxnResponse,
 } from '@conclave/wire';
-import type { FileEntry } from './export-format.js';
+import type { ExportedEntry, FileEntry } from './export-format.js';
 import { BATCH_BYTES, OP_BYTES, TxnBatch } from './txn-batch.js';
 
 export interface ImportStore {
@@ -33,7 +37,7 @@ export interface ImportLimits {
 }
 
 export class Importer {
-  readonly counts: Record<ImportOutcome, number> = { written: 0, left: 0 };
+  readonly counts: Record<ImportOutcome, number> = { written: 0, left: 0, leased: 0 };
   readonly #store: ImportStore;
   readonly #rules: ImportRules;
   readonly #limits: ImportLimits;
@@ -57,8 +61,9 @@ export class Importer {
   }
 
   /** Buffers entries. Call `flush` after the last one. */
-  async add(entry: FileEntry): Promise<void> {
-    if (isLarge(entry)) {
+  async add(entry: ExportedEntry): Promise<void> {
+    if (entry.hasLease) this.#count(entry.key, 'leased');
+    else if (isLarge(entry)) {
       await this.flush();
       this.#count(entry.key, await this.#writeLarge(entry));
     } else if (!this.#batch.add(entry)) {
@@ -98,6 +103,7 @@ export class Importer {
     const { onlyAbsent, dryRun } = this.#rules;
     for (;;) {
       const found = await this.#store.getKey(key);
+      if (found !== null && found.lease !== 0n) return 'leased';
       if (found !== null && (onlyAbsent || equalBytes(found.value, value))) return 'left';
       if (dryRun) return 'written';
       const requestPut = PutRequest.create({ key, value });
@@ -105,7 +111,7 @@ export class Importer {
         compare: [unchangedSince(key, found?.modRevision ?? 0)],
         success: [{ request: { $case: 'requestPut', requestPut } }],
       });
-      // If another client changed the key, compare again.
+      // If another client changed the key or its lease, compare again.
       if ((await this.#store.commit(request, [entry])).succeeded) return 'written';
     }
   }
@@ -126,14 +132,18 @@ export interface ImportRules {
   readonly dryRun: boolean;
 }
 
-/** `left` means that the key already had the value, or that it exists and `onlyAbsent` is set. */
-export type ImportOutcome = 'written' | 'left';
+/**
+ * `left` means that the key already had the value, or that it exists and `onlyAbsent` is set. `leased`
+ * means that it has a lease, in the file or in the cluster.
+ */
+export type ImportOutcome = 'written' | 'left' | 'leased';
 
 export class ImportBatch extends TxnBatch<FileEntry> {
   readonly #rules: ImportRules;
 
   constructor(rules: ImportRules, txnOps: number) {
-    super(txnOps, sizeOf);
+    // The second level of nesting uses another operation.
+    super(txnOps - 1, sizeOf);
     this.#rules = rules;
   }
 
@@ -145,8 +155,10 @@ export class ImportBatch extends TxnBatch<FileEntry> {
 
   /** Returns the outcomes in the order of `entries`. */
   outcomes({ responses }: TxnResponse): readonly ImportOutcome[] {
-    return responses.map(({ response }) => {
-      const succeeded = response?.$case === 'responseTxn' && response.responseTxn.succeeded;
+    return responses.map((response) => {
+      const unleased = nestedResponse(response);
+      if (!unleased.succeeded) return 'leased';
+      const { succeeded } = nestedResponse(unleased.responses[0]);
       return succeeded === this.#rules.onlyAbsent ? 'written' : 'left';
     });
   }
@@ -158,7 +170,7 @@ export function isLarge(entry: FileEntry): boolean {
 }
 
 function sizeOf({ key, value }: FileEntry): number {
-  return 2 * (key.length + value.length) + OP_BYTES;
+  return 3 * key.length + 2 * (value.length + OP_BYTES);
 }
 
 function toOperation({ key, value }: FileEntry, { onlyAbsent, dryRun }: ImportRules): RequestOp {
@@ -166,9 +178,28 @@ function toOperation({ key, value }: FileEntry, { onlyAbsent, dryRun }: ImportRu
   const write: RequestOp[] = dryRun ? [] : [{ request: { $case: 'requestPut', requestPut } }];
   const compare = [onlyAbsent ? isAbsent(key) : hasValue(key, value)];
   const branches = onlyAbsent ? { success: write } : { failure: write };
-  return {
-    request: { $case: 'requestTxn', requestTxn: TxnRequest.create({ compare, ...branches }) },
-  };
+  return nestedTxn({ compare: [hasNoLease(key)], success: [nestedTxn({ compare, ...branches })] });
+}
+
+export function nestedTxn(fields: Partial<TxnRequest>): RequestOp {
+  return { request: { $case: 'requestTxn', requestTxn: TxnRequest.create(fields) } };
+}
+
+export function nestedResponse(operation: ResponseOp | undefined): TxnResponse {
+  const response = operation?.response;
+  const nested = response?.$case === 'responseTxn' ? response.responseTxn : undefined;
+  return assertDefined(nested, 'a nested transaction has a response');
+}
+
+/** Also holds for a missing key. */
+export function hasNoLease(key: Uint8Array): Compare {
+  return Compare.create({
+    key,
+    rangeEnd: EMPTY_BYTES,
+    result: CompareResult.EQUAL,
+    target: CompareTarget.LEASE,
+    targetUnion: { $case: 'lease', lease: 0n },
+  });
 }
 
 /** Fails for a missing key, even if `value` is empty. */

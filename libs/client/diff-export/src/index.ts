@@ -1,6 +1,7 @@
 export { type KeyDifference, changesBetween, differenceKind } from './changes.js';
 export { type EditForm, fromEditorText, toEditorText } from './edited-value.js';
 export { mergeEdits } from './merge-edits.js';
+export { deleteUnleased } from './delete-unleased.js';
 export {
   type FileEntry,
   bytesFields,

@@ -58,9 +58,10 @@ keys. With -w yaml, writes a file for apply, which also has the users, roles and
     group: 'files',
     flags: IMPORT,
     about: `Reads the output of conclavectl export, etcdctl get -w json or consul kv export, in
-UTF-8, or in UTF-16 with a byte order mark. Use - to read standard input. Keys that already have the
-same value are skipped, so you can run the command again to resume an interrupted import. Leases are
-not imported.`,
+UTF-8, or in UTF-16 with a byte order mark. Use - to read standard input. The whole input is
+validated first. Keys that already have the same value are skipped, so you can run the command again
+to resume an interrupted import. A key with a lease, in the file or in the cluster, is never
+created, overwritten or deleted.`,
     examples: [
       'import app.jsonl --dry-run',
       'import app.jsonl --prefix app/ --dest-prefix copy/',

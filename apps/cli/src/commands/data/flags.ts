@@ -22,6 +22,7 @@ export const IMPORT = flagsOf([
   ['dest-prefix', 'PREFIX', '', 'prefix that replaces --prefix in the imported keys'],
   ['only-absent', '', '', 'do not overwrite existing keys'],
   ['delete-others', '', '', 'delete keys under the exported prefix that are not in the file'],
+  ['all-keys', '', '', 'allow --delete-others if the prefix is empty, and so covers every key'],
   ['dry-run', '', '', 'print the changes without applying them'],
   ['max-txn-ops', 'N', '128', "the cluster's limit on operations per transaction"],
 ]);

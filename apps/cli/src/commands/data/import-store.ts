@@ -8,11 +8,10 @@ import type { FileEntry, RollbackStore } from '@conclave/diff-export';
 import { mayRetryTransfer } from '@conclave/migration/online';
 import { retry } from '@conclave/sdk/transient';
 import {
-  DeleteRangeRequest,
   type KeyValue,
   KvService,
   LeaseService,
-  TxnRequest,
+  type TxnRequest,
   type TxnResponse,
 } from '@conclave/wire';
 import { type Endpoints } from '../../shared/connection/endpoints.js';
@@ -25,11 +24,14 @@ const TRIES = 30;
 const RETRY_MS = 500;
 const TXN_OPS_MAX = 100_000;
 
-export function readTxnOps(flags: Flags): number {
+/** `depth` is the nesting depth of the command's transactions. Each level uses one operation. */
+export function readTxnOps(flags: Flags, depth: number): number {
   const text = flags.text('max-txn-ops');
   const txnOps = /^\d{1,6}$/.test(text) ? Number(text) : 0;
-  if (txnOps >= 2 && txnOps <= TXN_OPS_MAX) return txnOps;
-  throw new UsageError(`--max-txn-ops must be an integer from 2 to ${TXN_OPS_MAX}, got ${text}`);
+  if (txnOps >= depth && txnOps <= TXN_OPS_MAX) return txnOps;
+  throw new UsageError(
+    `--max-txn-ops must be an integer from ${depth} to ${TXN_OPS_MAX}, got ${text}`,
+  );
 }
 
 export class RetryingImportStore implements RollbackStore {
@@ -65,14 +67,6 @@ export class RetryingImportStore implements RollbackStore {
       const text = `${escapeBytes(first.key)}: ${message} (${first.value.length} bytes)`;
       throw new Error(text, { cause: error });
     }
-  }
-
-  async delete(keys: readonly Uint8Array[]): Promise<void> {
-    const success = keys.map((key) => {
-      const requestDeleteRange = DeleteRangeRequest.create({ key });
-      return { request: { $case: 'requestDeleteRange' as const, requestDeleteRange } };
-    });
-    await this.commit(TxnRequest.create({ success }), []);
   }
 
   #withRetries<R>(send: () => Promise<R>): Promise<R> {

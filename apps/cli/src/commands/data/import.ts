@@ -1,10 +1,9 @@
 /**
  * `conclavectl import FILE`: writes the keys of an export.
  *
- * A file is validated completely first, so a damaged or truncated one changes nothing. Only keys
+ * The input is validated completely first, so a damaged or truncated one changes nothing. Only keys
  * that differ are written, so running the command again resumes an interrupted import.
  */
-import { createReadStream } from 'node:fs';
 import { encodeUtf8, escapeBytes, formatCount, prefixRangeEnd } from '@conclave/base';
 import {
   type ImportEntry,
@@ -14,25 +13,28 @@ import {
   type PrefixMapping,
   beginsWith,
   bytesFields,
+  deleteUnleased,
   mapKey,
   readImportFile,
   safeJson,
   validateImportFile,
 } from '@conclave/diff-export';
 import type { Flags } from '../../shared/flags/parse-flags.js';
-import { UsageError, describeFileError } from '../../shared/subcommand/errors.js';
+import { RereadableInput } from '../../shared/input/rereadable-input.js';
+import { UsageError } from '../../shared/subcommand/errors.js';
 import { ALL_KEYS, type KeyRange } from '../../shared/subcommand/key-selection.js';
-import { nativeCommand } from '../../shared/subcommand/native-command.js';
+import { type NativeContext, nativeCommand } from '../../shared/subcommand/native-command.js';
 import { ProgressBar } from '../../shared/terminal/progress-bar.js';
 import { IMPORT } from './flags.js';
 import { RetryingImportStore, keysNotIn, readTxnOps } from './import-store.js';
 
 interface ImportOptions {
-  /** Null means standard input. */
-  readonly path: string | null;
+  readonly path: string;
   readonly renaming: PrefixMapping;
   readonly rules: ImportRules;
   readonly deletesOthers: boolean;
+  /** Whether `deletesOthers` may apply to the whole key space. */
+  readonly allowsAllKeys: boolean;
   readonly txnOps: number;
 }
 
@@ -44,15 +46,20 @@ function readImport(flags: Flags): ImportOptions {
   if (path === undefined)
     throw new UsageError('import requires a FILE argument, or - for standard input');
   if (more !== undefined) throw new UsageError(`unexpected argument: ${more}`);
-  const txnOps = readTxnOps(flags);
+  const txnOps = readTxnOps(flags, 3);
   const destination = flags.given('dest-prefix');
   const deletesOthers = flags.bool('delete-others');
-  if (deletesOthers && path === '-') {
-    throw new UsageError('--delete-others requires a FILE; it cannot be used with standard input');
-  }
+  const allowsAllKeys = flags.bool('all-keys');
+  if (allowsAllKeys && !deletesOthers) throw new UsageError('--all-keys requires --delete-others');
+  // An unset shell variable must not select every key.
+  if (flags.given('prefix') === '')
+    throw new UsageError(
+      '--prefix must not be empty; to import all keys of the file, omit the flag',
+    );
   return {
-    path: path === '-' ? null : path,
+    path,
     deletesOthers,
+    allowsAllKeys,
     txnOps,
     renaming: {
       prefix: encodeUtf8(flags.text('prefix')),
@@ -63,11 +70,25 @@ function readImport(flags: Flags): ImportOptions {
 }
 
 export const importCommand = nativeCommand(IMPORT, async (context) => {
-  const { endpoints, isJson, out, err } = context;
-  const { path, renaming, rules, deletesOthers, txnOps } = readImport(context.flags);
-  const facts = path === null ? null : await fileFacts(path);
+  const options = readImport(context.flags);
+  const input = new RereadableInput(options.path);
+  await importKeys(context, input, options).finally(() => input.close());
+});
+
+async function importKeys(
+  { endpoints, isJson, out, err }: NativeContext,
+  input: RereadableInput,
+  { renaming, rules, deletesOthers, allowsAllKeys, txnOps }: ImportOptions,
+): Promise<void> {
+  const facts = await fileFacts(input, renaming);
   const others = deletesOthers ? rangeOfFile(facts, renaming) : null;
-  const bar = new ProgressBar('importing', process.stderr.isTTY && facts !== null ? err : null);
+  if (others === ALL_KEYS && !allowsAllKeys) {
+    throw new UsageError(
+      '--delete-others has an empty prefix, so it would delete every key of the cluster that is not ' +
+        'in the file; to do that, add --all-keys',
+    );
+  }
+  const bar = new ProgressBar('importing', process.stderr.isTTY ? err : null);
   const report = (change: 'put' | 'delete', key: Uint8Array): void => {
     if (!rules.dryRun) return;
     const text = isJson
@@ -76,51 +97,54 @@ export const importCommand = nativeCommand(IMPORT, async (context) => {
     out.line(text);
   };
   try {
-    const width = facts?.isSorted === true ? CONCURRENCY : 1;
+    const width = facts.isSorted ? CONCURRENCY : 1;
     const store = new RetryingImportStore(endpoints);
     const importer = new Importer(store, rules, { txnOps, concurrency: width }, (key) =>
       report('put', key),
     );
-    for await (const entry of entriesOf(path, renaming)) {
+    for await (const entry of entriesOf(input, renaming)) {
       await importer.add(entry);
-      bar.show(entry.bytesRead, facts?.bytes ?? 0);
+      bar.show(entry.bytesRead, facts.bytes);
     }
     await importer.flush();
-    let deleted = 0;
+    const counts = { ...importer.counts, deleted: 0 };
+    const isEmpty = counts.written + counts.left + counts.leased === 0;
     if (others !== null) {
-      const retained = entriesOf(path, renaming);
-      for await (const keys of keysNotIn(endpoints, { range: others, retained }, txnOps)) {
-        if (!rules.dryRun) await store.delete(keys);
-        for (const key of keys) report('delete', key);
-        deleted += keys.length;
+      const retained = entriesOf(input, renaming);
+      for await (const keys of keysNotIn(endpoints, { range: others, retained }, txnOps - 1)) {
+        const deleted = await deleteUnleased(store, keys, rules);
+        for (const key of deleted) report('delete', key);
+        counts.deleted += deleted.length;
+        counts.leased += keys.length - deleted.length;
       }
     }
     bar.end();
-    if (importer.counts.written + importer.counts.left === 0) {
+    if (isEmpty) {
       const filter = renaming.prefix.length === 0 ? '' : ' that match --prefix';
       err.print(`Warning: the input contains no keys${filter}`);
     }
-    const counts = { ...importer.counts, deleted };
     out.line(isJson ? JSON.stringify(counts) : countsText(counts, rules));
   } finally {
     bar.end();
     out.flush();
   }
-});
+}
 
 interface ImportCounts {
   readonly written: number;
   readonly left: number;
+  readonly leased: number;
   readonly deleted: number;
 }
 
-function countsText({ written, left, deleted }: ImportCounts, rules: ImportRules): string {
+function countsText({ written, left, leased, deleted }: ImportCounts, rules: ImportRules): string {
   const parts = [
     `${formatCount(written, 'key')} ${rules.dryRun ? 'would be written' : 'written'}`,
     `${formatCount(left)} ${rules.onlyAbsent ? 'already present' : 'unchanged'}`,
     ...(deleted === 0
       ? []
       : [`${formatCount(deleted)} ${rules.dryRun ? 'would be deleted' : 'deleted'}`]),
+    ...(leased === 0 ? [] : [`${formatCount(leased)} with a lease skipped`]),
   ];
   return parts.join(', ') + (rules.dryRun ? ' (dry run)' : '');
 }
@@ -128,15 +152,15 @@ function countsText({ written, left, deleted }: ImportCounts, rules: ImportRules
 /**
  * Returns the range that the file covers, after renaming. Throws if the file does not determine it.
  */
-export function rangeOfFile(facts: ImportFileSummary | null, renaming: PrefixMapping): KeyRange {
+export function rangeOfFile(facts: ImportFileSummary, renaming: PrefixMapping): KeyRange {
   const error = (reason: string): Error =>
     new Error(`--delete-others: ${reason}. Nothing was changed`);
-  const exported = facts?.head?.prefix ?? null;
+  const exported = facts.head?.prefix ?? null;
   if (exported === null)
     throw error(
       'the file has no header line with a prefix; create it with conclavectl export --prefix',
     );
-  if (facts?.isSorted !== true) throw error('the keys in the file are not sorted');
+  if (!facts.isSorted) throw error('the keys in the file are not sorted');
   const { prefix } = renaming;
   // Use the longer of the two prefixes.
   const common = beginsWith(exported, prefix)
@@ -149,36 +173,27 @@ export function rangeOfFile(facts: ImportFileSummary | null, renaming: PrefixMap
   return key.length === 0 ? ALL_KEYS : { key, rangeEnd: prefixRangeEnd(key) };
 }
 
-// The input of `import`. A file is read twice: first to validate it, so that a damaged or truncated
-// file changes nothing, and then to write its keys. Standard input can be read only once.
-
-const CHUNK_BYTES = 256 * 1024;
-
-export function fileFacts(path: string): Promise<ImportFileSummary> {
-  return validateImportFile(path, chunksOf(path));
+export function fileFacts(
+  input: RereadableInput,
+  renaming: PrefixMapping,
+): Promise<ImportFileSummary> {
+  return validateImportFile(input.name, input.chunks(), (entry) => newName(entry, renaming));
 }
 
-/** Yields the selected keys under their new names. A null `path` means standard input. */
+/** Yields the selected keys under their new names. */
 export async function* entriesOf(
-  path: string | null,
+  input: RereadableInput,
   renaming: PrefixMapping,
 ): AsyncGenerator<ImportEntry, void> {
-  const chunks = path === null ? process.stdin : chunksOf(path);
-  for await (const entry of readImportFile(path ?? 'standard input', chunks)) {
-    const key = mapKey(entry.key, renaming);
-    if (key === null) continue;
-    if (key.length === 0) {
-      const name = escapeBytes(entry.key);
-      throw new Error(`line ${entry.line}: removing --prefix from ${name} leaves an empty key`);
-    }
-    yield { ...entry, key };
+  for await (const entry of readImportFile(input.name, input.chunks())) {
+    const key = newName(entry, renaming);
+    if (key !== null) yield { ...entry, key };
   }
 }
 
-async function* chunksOf(path: string): AsyncGenerator<Uint8Array, void> {
-  try {
-    yield* createReadStream(path, { highWaterMark: CHUNK_BYTES });
-  } catch (error) {
-    throw new Error(describeFileError(error), { cause: error });
-  }
+/** Returns null if the key is not selected. Throws if the name is invalid. */
+function newName({ key, line }: ImportEntry, renaming: PrefixMapping): Uint8Array | null {
+  const name = mapKey(key, renaming);
+  if (name?.length !== 0) return name;
+  throw new Error(`line ${line}: removing --prefix from ${escapeBytes(key)} leaves an empty key`);
 }

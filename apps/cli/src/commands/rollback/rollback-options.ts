@@ -48,7 +48,7 @@ export function readRollbackOptions(flags: Flags): RollbackOptions {
       restoreExpired: flags.bool('restore-expired'),
       deleteLeased: readLeases(flags.text('delete-leased')),
     },
-    txnOps: readTxnOps(flags),
+    txnOps: readTxnOps(flags, 2),
   };
 }
 

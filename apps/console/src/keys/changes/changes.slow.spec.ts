@@ -1,8 +1,15 @@
 import { decodeUtf8, encodeUtf8, equalBytes } from '@conclave/base';
+import { type ImportStore, Importer, deleteUnleased } from '@conclave/diff-export';
 import { Client, prefix } from '@conclave/sdk';
 import { MemoryMember } from '../../../../../libs/client/sdk/src/testing/memory-member.js';
 import { changeLease, copyKey, deleteKey, moveKey, saveKey } from './key-changes.js';
-import { deletePrefix, exportKeys, importKeys, validateFile } from './prefix-operations.js';
+import {
+  deletePrefix,
+  exportKeys,
+  importKeys,
+  importStore,
+  validateFile,
+} from './prefix-operations.js';
 
 let member: MemoryMember;
 let client: Client;
@@ -134,4 +141,49 @@ test('imports an export, after a dry run that changes nothing', async () => {
   for (const [key, value] of values) {
     expect(equalBytes((await entryOf(key)).value, value)).toBe(true);
   }
+});
+
+test.each([
+  [
+    'an export',
+    '{"key":"lock","value":"","lease":"694d7a3b1c2e0f01"}\n{"key":"plain","value":"1"}',
+  ],
+  [
+    'etcdctl output',
+    '{"kvs":[{"key":"bG9jaw==","lease":7587869753155676000},{"key":"cGxhaW4=","value":"MQ=="}]}',
+  ],
+])('does not import a key that has a lease in %s', async (_, text) => {
+  const source = { file: new File([text], 'keys'), isSorted: true };
+  const rules = { onlyAbsent: false, dryRun: false };
+  const result = await importKeys(client, source, rules, nothing, NEVER_ABORTED);
+  expect(await keysWithPrefix('')).toEqual(['plain']);
+  expect(result).toMatchObject({ written: 1, left: 0, leased: 1 });
+});
+
+describe('a key that gains a lease just before the transaction of an import', () => {
+  const key = encodeUtf8('lock');
+  const rules = { onlyAbsent: false, dryRun: false };
+  const limits = { txnOps: 128, concurrency: 1 };
+  const racing = (): ImportStore => ({
+    ...importStore(client),
+    commit: async (request) => {
+      await client.kv.put(key, 'held', { lease: await client.leases.grant({ ttl: 600 }) });
+      return importStore(client).commit(request, []);
+    },
+  });
+
+  beforeEach(() => client.kv.put(key, 'free'));
+
+  test.each([1, 700_000])('is not overwritten with %i bytes', async (bytes) => {
+    const importer = new Importer(racing(), rules, limits, nothing);
+    await importer.add({ key, value: new Uint8Array(bytes), hasLease: false });
+    await importer.flush();
+    expect(decodeUtf8((await entryOf('lock')).value)).toBe('held');
+    expect(importer.counts).toEqual({ written: 0, left: 0, leased: 1 });
+  });
+
+  test('is not deleted', async () => {
+    expect(await deleteUnleased(racing(), [key], rules)).toEqual([]);
+    expect(decodeUtf8((await entryOf('lock')).value)).toBe('held');
+  });
 });

@@ -211,10 +211,11 @@ export function ImportKeys({ onClose }: FolderDialogProps): VNode {
     const { isSorted, signal } = preview;
     const rules = { onlyAbsent, dryRun: false };
     const source = { file, isSorted };
-    const { written, left } = await importKeys(client, source, rules, setProgress, signal);
-    const more = left === 0 ? null : `Skipped ${skippedText(left, onlyAbsent)}.`;
+    const result = await importKeys(client, source, rules, setProgress, signal);
+    const skipped = skippedText(result, onlyAbsent);
+    const more = skipped === '' ? null : `Skipped ${skipped}.`;
     const stopped = 'Canceled. To resume, import the same file again.';
-    notifySuccess(`Imported ${countOf(written, 'key')}`, signal.aborted ? stopped : more);
+    notifySuccess(`Imported ${countOf(result.written, 'key')}`, signal.aborted ? stopped : more);
   };
   const count = preview?.written ?? 0;
   const name = count === 0 ? 'Import' : `Import ${countOf(count, 'key')}`;
@@ -240,17 +241,21 @@ export function ImportKeys({ onClose }: FolderDialogProps): VNode {
   );
 }
 
-function skippedText(left: number, onlyAbsent: boolean): string {
-  return countOf(left, onlyAbsent ? 'existing key' : 'unchanged key');
+function skippedText({ left, leased }: ImportResult, onlyAbsent: boolean): string {
+  return [
+    ...(left === 0 ? [] : [countOf(left, onlyAbsent ? 'existing key' : 'unchanged key')]),
+    ...(leased === 0 ? [] : [`${countOf(leased, 'key')} with a lease`]),
+  ].join(' and ');
 }
 
 function PreviewSummary(props: ImportResult & { readonly onlyAbsent: boolean }): VNode {
-  const { written, left, examples, onlyAbsent } = props;
+  const { written, examples, onlyAbsent } = props;
+  const skipped = skippedText(props, onlyAbsent);
   return (
     <div class="stack" role="status">
       <p>{written === 0 ? 'Nothing to import.' : `${countOf(written, 'key')} will be written:`}</p>
       {written > 0 && <KeyNames of={examples} count={written} />}
-      {left > 0 && <p class="muted">{skippedText(left, onlyAbsent)} will be skipped.</p>}
+      {skipped !== '' && <p class="muted">{skipped} will be skipped.</p>}
     </div>
   );
 }

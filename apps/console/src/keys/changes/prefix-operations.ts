@@ -103,6 +103,8 @@ const EXAMPLES_MAX = 10;
 export interface ImportResult {
   readonly written: number;
   readonly left: number;
+  /** Keys that were skipped because they have a lease, in the file or in the cluster. */
+  readonly leased: number;
   /** The first keys that were written, or that a dry run would write. */
   readonly examples: readonly Uint8Array[];
 }
