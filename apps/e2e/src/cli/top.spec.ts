@@ -87,8 +87,8 @@ test('keys and values cannot inject terminal escape sequences', async () => {
       '',
       `${input}\n\x04`,
     );
-    // Remove the program's own color codes.
-    const shown = result.stdout.replace(/\x1b\[\d+m/g, '');
+    // Remove the program's own colors, and the erasure of its progress bar.
+    const shown = result.stdout.replace(/\x1b\[(\d+m|K)/g, '');
     expect(shown).toContain(args[0] === 'export' ? 'k\\u001b]0;x\\u0007' : 'k\\x1b]0;x\\x07');
     expect(shown).not.toMatch(/[\x1b\x07\x80-\x9f\u202e]/);
   }
