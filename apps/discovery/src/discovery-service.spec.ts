@@ -15,7 +15,7 @@ linuxOnly(test)('creates no registry on a volume that is not mounted', async () 
   const { readFileSync } = fs;
   const files: Record<string, string> = {
     '/etc/fstab': `/dev/b ${volume} ext4 defaults 0 0`,
-    '/proc/self/mounts': '/dev/a / ext4 rw 0 0',
+    '/proc/self/mountinfo': '1 0 8:1 / / rw - ext4 /dev/a rw',
   };
   jest
     .spyOn(fs, 'readFileSync')

@@ -6,26 +6,28 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { storageError } from '../storage-error.js';
 import { canonicalPath, rejectBrokenLink } from './make-directory.js';
+import { type FstabEntry, parseFstab, parseVolumes } from './mount-tables.js';
 
 export interface MountSources {
   readonly fstab: string;
   /** The directory of the administrator's mount units. */
   readonly units: string;
+  /** In the format of `/proc/self/mountinfo`. */
   readonly mounted: string;
 }
 
 const SYSTEM: MountSources = {
   fstab: '/etc/fstab',
   units: '/etc/systemd/system',
-  mounted: '/proc/self/mounts',
+  mounted: '/proc/self/mountinfo',
 };
 
 /**
  * Throws `symlink` or `unmounted`. A directory that has files is accepted, because a leftover entry in
  * `fstab` must not stop a member that has always used it without the volume.
  *
- * A volume without which the system still boots counts only for a backup. Cloud images have such an entry
- * for `/mnt` even if the machine has no second disk, and that must not keep a new member from starting.
+ * cloud-init lists `/mnt` even if the machine has no second disk. That entry counts only for a backup, so that
+ * it does not keep a new member from starting.
  */
 export function rejectMissingVolume(
   directory: string,
@@ -35,13 +37,13 @@ export function rejectMissingVolume(
   rejectBrokenLink(directory);
   if (namesIn(directory).length > 0) return;
   const real = canonicalPath(directory);
-  const mounted = readTable(sources.mounted)
-    .map(({ point }) => point)
-    .filter((point) => contains(point, real));
+  const mounted = parseVolumes(readText(sources.mounted)).filter((point) => contains(point, real));
   // This system does not list its mounts.
   if (mounted.length === 0) return;
-  for (const { point: given, file, isOptional } of bootMounts(sources)) {
-    if (isOptional && use === 'data') continue;
+  for (const { source, point: given, options, file } of systemMounts(sources)) {
+    // A bind mount of a directory onto itself changes only its options.
+    if (source === given) continue;
+    if (use === 'data' && given === '/mnt' && options.includes('comment=cloudconfig')) continue;
     // Other mount points are not resolved, because an unresponsive one would block the process.
     if (!contains(given, directory) && !contains(given, real)) continue;
     const point = canonicalPath(given);
@@ -53,43 +55,30 @@ export function rejectMissingVolume(
   }
 }
 
-interface BootMount {
-  readonly point: string;
+interface SystemMount extends FstabEntry {
   /** The file that defines it. */
   readonly file: string;
-  readonly isOptional: boolean;
 }
 
-/** Lists the volumes that the system mounts when it boots. */
-function bootMounts({ fstab, units }: MountSources): BootMount[] {
-  const found = readTable(fstab)
-    .filter(({ options }) => !options.includes('noauto'))
-    .map(({ point, options }) => ({ point, file: fstab, isOptional: options.includes('nofail') }));
+/** Lists the volumes that the system mounts when it boots, or when they are first used. */
+function systemMounts({ fstab, units }: MountSources): SystemMount[] {
+  const found = parseFstab(readText(fstab))
+    .filter(({ options }) => !options.includes('noauto') || options.includes('x-systemd.automount'))
+    .map((entry) => ({ ...entry, file: fstab }));
   // `systemctl enable` links a unit into the `.wants` or `.requires` directory of another.
   for (const links of namesIn(units).filter((name) => /\.(wants|requires)$/.test(name))) {
-    for (const name of namesIn(path.join(units, links)).filter((one) => one.endsWith('.mount'))) {
+    for (const name of namesIn(path.join(units, links)).filter((one) =>
+      /\.(auto)?mount$/.test(one),
+    )) {
       const file = path.join(units, name);
-      const where = /^\s*Where\s*=\s*(\/.*?)\s*$/m.exec(readText(file))?.[1];
+      const text = readText(file);
+      const source = /^\s*What\s*=\s*(.*?)\s*$/m.exec(text)?.[1] ?? '';
+      const where = /^\s*Where\s*=\s*(\/.*?)\s*$/m.exec(text)?.[1];
       if (where !== undefined)
-        found.push({ point: path.resolve(where), file, isOptional: links.endsWith('.wants') });
+        found.push({ source, point: path.resolve(where), options: [], file });
     }
   }
   return found;
-}
-
-/** Reads a file in the format of fstab(5), which escapes white space in octal. */
-function readTable(file: string): { point: string; options: string[] }[] {
-  const entries = readText(file).matchAll(
-    /^[ \t]*[^#\s]\S*[ \t]+(\/\S*)(?:[ \t]+\S+[ \t]+(\S+))?/gm,
-  );
-  return [...entries].map(([, point = '', options = '']) => ({
-    point: path.resolve(
-      point.replaceAll(/\\([0-7]{3})/g, (_, code: string) =>
-        String.fromCharCode(Number.parseInt(code, 8)),
-      ),
-    ),
-    options: options.split(','),
-  }));
 }
 
 function namesIn(directory: string): string[] {
