@@ -46,7 +46,7 @@ async function startEtcd(release?: EtcdRelease): Promise<StockEtcd> {
 }
 
 /** An empty cluster, or one restored from `snapshot`. */
-async function startConclave(snapshot?: string): Promise<TestCluster> {
+async function startConclave(snapshot?: string, ...restoreFlags: string[]): Promise<TestCluster> {
   const restore = async ({ members }: TestCluster): Promise<void> => {
     if (snapshot === undefined) return;
     const { name, dataDir, peerUrl } = assertDefined(members[0], 'there is a member');
@@ -61,7 +61,7 @@ async function startConclave(snapshot?: string): Promise<TestCluster> {
       `--initial-cluster=${name}=${peerUrl}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
     ];
-    await ok(runApp('cli', args));
+    await ok(runApp('cli', [...args, ...restoreFlags]));
   };
   const flags = ['--bcrypt-cost=4'];
   const cluster = await TestCluster.start({ members: 1, flags, before: restore });
@@ -129,7 +129,7 @@ sampledEach(
     const etcd = await startEtcd(release);
     const old = join(etcd.directory, 'old.backup');
     fs.writeFileSync(old, gunzipSync(fs.readFileSync(OLD_BACKUP)));
-    const conclave = await startConclave(old);
+    const conclave = await startConclave(old, '--revision-gap=off');
     await etcd.restore(await save(conclave));
     const restored = await observeState(etcd.endpoints, ROOT);
     expect(restored).toMatchObject({ hashes: [[1_336_826_177, 5, 12]] });

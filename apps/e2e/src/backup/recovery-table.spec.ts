@@ -43,9 +43,9 @@ const force = () => site.start('--force-new-cluster');
 const revert = () => site.revert();
 const restoreAtStart = () => site.restoreAtStart();
 const restoreFile =
-  (...flags: string[]) =>
+  (program: readonly string[], ...flags: string[]) =>
   () =>
-    site.restoreOffline('snapshot', 'restore', site.file, ...flags);
+    site.restoreOffline(...program, 'snapshot', 'restore', site.file, ...flags);
 
 /** A member can report the backup's revision before it leads, and so before it skips any. */
 async function revertWithBackup(): Promise<void> {
@@ -83,11 +83,11 @@ const PROCEDURES: Record<string, Procedure> = {
         `--to-revision=${site.savedRevision}`,
       ),
   },
-  'File with a gap': { recover: restoreFile('--revision-gap=on', '--initial-cluster-token=new') },
-  'File without a gap': { recover: restoreFile() },
+  'File with a gap': { recover: restoreFile([], '--initial-cluster-token=new') },
+  'File without a gap': { recover: restoreFile(['etcdutl']) },
   'File with a bump, after a gap': {
     begin: force,
-    recover: restoreFile('--bump-revision=1000000000', '--mark-compacted'),
+    recover: restoreFile(['etcdutl'], '--bump-revision=1000000000', '--mark-compacted'),
   },
   'Staging copy': { recover: () => site.startCopy() },
   'Reverted disks': { hasBackup: true, begin: electTwice, recover: revertWithBackup },
@@ -187,7 +187,7 @@ exhaustiveOnly(test)('follow() returns to the restored state without a revision 
     expect(await next()).toBe('saved');
     await client.kv.put('k', 'lost');
     expect(await next()).toBe('lost');
-    await restoreFile()();
+    await restoreFile(['etcdutl'])();
     expect(await next()).toBe('saved');
   } finally {
     client.close();

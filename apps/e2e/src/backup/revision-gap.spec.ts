@@ -64,16 +64,16 @@ test('no revision is reused, through repeated restores and the move back to etcd
   const original = await save('original.db');
   const lost = await put(endpoints, 'lost');
 
-  const plain = await restore(original);
+  const plain = await restore(original, '--revision-gap=off');
   expect(plain.stderr).toContain('--revision-gap=on');
   expect(await put(endpoints, 'reused')).toBe(lost);
 
-  expect((await restore(original, '--revision-gap=on')).stderr).not.toContain('Warning');
+  expect((await restore(original)).stderr).not.toContain('Warning');
   const first = await put(endpoints, 'first');
   expect(first).toBeGreaterThan(lost);
   const crossed = await save('crossed.db');
 
-  await restore(crossed);
+  await restore(crossed, '--revision-gap=off');
   const reads = await Promise.all([2, lost, first].map((revision) => get(endpoints, revision)));
   expect(reads).toEqual(['old', COMPACTED, 'first']);
   await etcd.restore(crossed);
@@ -81,9 +81,9 @@ test('no revision is reused, through repeated restores and the move back to etcd
   expect(await put(etcd.endpoints, 'etcd')).toBe(first + 1);
 
   // No write crosses this gap, so the backup has the revision, hash and history of the original.
-  await restore(original, '--revision-gap=on');
+  await restore(original);
   const uncrossed = await save('uncrossed.db');
-  expect((await restore(uncrossed)).stdout).toBe(plain.stdout);
+  expect((await restore(uncrossed, '--revision-gap=off')).stdout).toBe(plain.stdout);
   await etcd.restore(uncrossed);
   const migration = ['migrate', 'switch', '--from', endpoints, '--to', etcd.endpoints];
   const { stdout, stderr } = await cli(...migration);
@@ -92,6 +92,39 @@ test('no revision is reused, through repeated restores and the move back to etcd
   expect(await get(endpoints, 2)).toBe('old');
   expect(await get(etcd.endpoints, first)).toBe(COMPACTED);
   expect(await put(etcd.endpoints, 'last')).toBe(Number(end) + 1);
+});
+
+test('a migration continues on a target that was restored without a gap, and refuses one with a gap', async () => {
+  const { endpoints } = cluster;
+  const source = await StockEtcd.start();
+  try {
+    await put(source.endpoints, 'saved');
+    const file = join(cluster.directory, 'source.db');
+    await cli('snapshot', 'save', file, '--endpoints', source.endpoints);
+    const later = await put(source.endpoints, 'later');
+    const migration = [
+      'migrate',
+      'switch',
+      '--stop-writes',
+      '--from',
+      source.endpoints,
+      '--to',
+      endpoints,
+    ];
+
+    await restore(file);
+    expect(await runApp('cli', migration, { timeoutMs: 90_000 })).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('--revision-gap=off'),
+    });
+    expect(await get(endpoints, 0)).toBe('saved');
+
+    await restore(file, '--revision-gap=off');
+    await cli(...migration);
+    expect(await get(endpoints, later)).toBe('later');
+  } finally {
+    await source.remove();
+  }
 });
 
 test('a backup from the first seconds of a cluster is restored with a gap', async () => {
@@ -108,6 +141,6 @@ test('a backup from the first seconds of a cluster is restored with a gap', asyn
   const early = await save('early.db');
   const lost = await put(cluster.endpoints, 'lost');
   await other.process.stop('SIGKILL');
-  await restore(early, '--revision-gap=on');
+  await restore(early);
   expect(await put(cluster.endpoints, 'new')).toBeGreaterThan(lost);
 });

@@ -12,8 +12,6 @@ import { freePorts } from '../testing/ports.js';
 import { type CommandResult, bundle, run, runApp, startApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-const WARNING: unknown = expect.stringMatching(/^Warning: new writes may get .*\n$/);
-
 const conclavectl = (...args: string[]): Promise<CommandResult> => runApp('cli', args);
 
 interface Status {
@@ -50,9 +48,7 @@ async function restoreAll(cluster: TestCluster, file: string, more: string[] = [
     );
     expect(restored).toMatchObject({
       code: 0,
-      stderr: more.includes('--bump-revision')
-        ? expect.stringContaining('if the cluster was recovered after this backup')
-        : WARNING,
+      stderr: '',
     });
   }
 }
@@ -171,7 +167,7 @@ test('etcdctl saves through a gateway, and the restored cluster has the same key
     const leases = await restored.etcdctl(['lease', 'timetolive', '4d', '--keys']);
     expect(leases.stdout).toContain('granted with TTL(3600s)');
     const put = await restored.etcdctl(['put', 'new', 'life', '-w', 'json']);
-    expect(JSON.parse(put.stdout).header.revision).toBe(status.revision + 1);
+    expect(JSON.parse(put.stdout).header.revision).toBeGreaterThan(1e12);
     const ids = async (c: TestCluster): Promise<bigint[]> => {
       const { stdout } = await c.etcdctl(['member', 'list']);
       return stdout.match(/^[0-9a-f]+/gm)?.map((id) => BigInt(`0x${id}`)) ?? [];
@@ -310,7 +306,7 @@ test('--skip-hash-check accepts a file without its checksum, but still verifies 
   fs.writeFileSync(at('unsummed'), bytes.subarray(0, bytes.length - 32));
   const dataDir = at('of-unsummed');
   const args = ['snapshot', 'restore', at('unsummed'), '--data-dir', dataDir, '--skip-hash-check'];
-  expect(await conclavectl(...args)).toMatchObject({ code: 0, stderr: WARNING });
+  expect(await conclavectl(...args)).toMatchObject({ code: 0, stderr: '' });
   // An arbitrary offset could be in the unused part of a page, so change the large value.
   const offset = bytes.indexOf(LARGE_VALUE);
   expect(offset).toBeGreaterThan(0);
@@ -360,7 +356,7 @@ test('after a restore with a bumped revision, old watches are canceled as compac
     );
     expect(watch.stdout + watch.stderr).toContain('compacted');
     const put = await restored.etcdctl(['put', 'last', 'two', '-w', 'json']);
-    expect(JSON.parse(put.stdout).header.revision).toBe(revision + 1_000_001);
+    expect(JSON.parse(put.stdout).header.revision).toBeGreaterThan(1e12);
   } finally {
     await restored.stop();
   }

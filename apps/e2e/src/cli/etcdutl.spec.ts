@@ -106,7 +106,7 @@ describe('a Conclave cluster', () => {
         );
         expect(made).toMatchObject({
           code: 0,
-          stderr: expect.stringMatching(/^Warning: new writes/),
+          stderr: '',
         });
         expect(fs.readdirSync(walDir)).toContain('mark');
       },

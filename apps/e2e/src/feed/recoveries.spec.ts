@@ -48,7 +48,11 @@ exhaustiveOnly(test).each<[string, Recovery, number]>([
   ],
   ['a restore with a new token', fromSnapshot('--revision-gap=on', '--initial-cluster-token=b'), 0],
   ['a restore without a revision gap', fromSnapshot('--revision-gap=off'), 0],
-  ['a restore with a bump', fromSnapshot('--bump-revision=1000000', '--mark-compacted'), 0],
+  [
+    'a restore with a bump',
+    fromSnapshot('--revision-gap=off', '--bump-revision=1000000', '--mark-compacted'),
+    0,
+  ],
 ])(
   'continues with a gap message that covers the lost writes after %s',
   async (_name, save, gateways) => {

@@ -83,7 +83,9 @@ async function startNewMember(backup?: string): Promise<string> {
   const [client = '', peer = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
   const dataDir = join(mkdtempSync(join(directory, 'member-')), 'data');
   if (backup !== undefined) {
-    await conclavectl('snapshot', 'restore', backup, ...identityFlags(dataDir, peer));
+    // A gap would end the v2 event history, which is compared too.
+    const flags = [...identityFlags(dataDir, peer), '--revision-gap=off'];
+    await conclavectl('snapshot', 'restore', backup, ...flags);
   }
   const member = start('node', [
     ...memberFlags(dataDir, client, peer),

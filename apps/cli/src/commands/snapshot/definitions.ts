@@ -29,7 +29,8 @@ etcd snapshot.`,
     summary: 'Restores a backup into a new data directory',
     flags: RESTORE,
     about: `Creates one member of a new cluster. Restore every member from the same file. If root runs
-the command, the files get the owner of DIR, or of its nearest existing parent.`,
+the command, the files get the owner of DIR, or of its nearest existing parent. New writes skip the
+revisions that lost writes may have used, unless the program is called as etcdctl or etcdutl.`,
     examples: ['snapshot restore backup.db --data-dir /var/lib/conclave'],
     words: ['file', 'none'],
     load: snapshot('snapshotRestore'),

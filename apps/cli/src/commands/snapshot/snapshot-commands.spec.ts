@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { formatBytes } from '@conclave/base';
 import { dispatch } from '../../dispatch.js';
 import { readFlags } from '../../shared/flags/parse-flags.js';
-import { describeFileError } from '../../shared/subcommand/errors.js';
+import { describeFileError, orUsageError } from '../../shared/subcommand/errors.js';
 import { Output } from '../../shared/terminal/output.js';
 import { RESTORE } from './flags.js';
 import { restoreOptions } from './snapshot-commands.js';
@@ -15,10 +15,22 @@ afterAll(() => rmSync(directory, { recursive: true }));
 function read(...args: string[]): ReturnType<typeof restoreOptions> {
   const flags = readFlags(args, RESTORE);
   if (typeof flags === 'string') throw new Error(flags);
-  return restoreOptions(flags);
+  return restoreOptions(flags, 'conclavectl');
 }
 
-test("restore has etcdutl's defaults", () => {
+test.each([
+  ['conclavectl', [], 'on'],
+  ['conclavectl', ['--bump-revision=5', '--mark-compacted'], 'on'],
+  ['conclavectl', ['--revision-gap=off'], 'off'],
+  ['etcdctl', [], 'off'],
+  ['etcdutl', [], 'off'],
+  ['etcdutl', ['--revision-gap=on'], 'on'],
+] as const)('%s snapshot restore with %j has the revision gap %s', (program, args, gap) => {
+  const flags = orUsageError(readFlags(['file', ...args], RESTORE));
+  expect(restoreOptions(flags, program).revisionGap).toBe(gap);
+});
+
+test("restore has etcdutl's defaults for the new member", () => {
   expect(read('file')).toEqual({
     file: 'file',
     dataDir: 'default.etcd',
@@ -27,7 +39,7 @@ test("restore has etcdutl's defaults", () => {
     token: 'etcd-cluster',
     skipHashCheck: false,
     bumpRevision: 0,
-    revisionGap: 'off',
+    revisionGap: 'on',
   });
 });
 

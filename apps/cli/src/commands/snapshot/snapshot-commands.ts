@@ -5,7 +5,7 @@ import { type RestoreOptions, restoreSnapshot } from '@conclave/migration';
 import { type DatabaseStatus, readSnapshotStatus } from '@conclave/migration/offline';
 import { downloadSnapshot } from '@conclave/migration/online';
 import type { CheckedBackup } from '@conclave/storage';
-import { withFormats } from '../../shared/command.js';
+import { type Program, withFormats } from '../../shared/command.js';
 import { readConnection, settingOf } from '../../shared/connection/connection-settings.js';
 import { Endpoints } from '../../shared/connection/endpoints.js';
 import { CONNECTION } from '../../shared/flags/flag-table.js';
@@ -70,9 +70,10 @@ export const snapshotStatus = withFormats(
   }),
 );
 
-export const snapshotRestore = withFileErrors('snapshot', async ({ args, out, err }) => {
+export const snapshotRestore = withFileErrors('snapshot', async ({ args, program, out, err }) => {
   // Scripts pass the connection flags to every subcommand.
-  const options = restoreOptions(orUsageError(readFlags(args, [...RESTORE, ...CONNECTION])));
+  const flags = orUsageError(readFlags(args, [...RESTORE, ...CONNECTION]));
+  const options = restoreOptions(flags, program);
   const bar = progressBar('restoring', err);
   const report = await withSeekablePath(options.file, (file) =>
     restoreSnapshot({ ...options, file }, bar),
@@ -83,9 +84,10 @@ export const snapshotRestore = withFileErrors('snapshot', async ({ args, out, er
   if (warning !== null) err.line(warning);
 });
 
-export function restoreOptions(flags: Flags): RestoreOptions {
+/** Programs that call etcd's tools, such as incremental backups, expect consecutive revisions. */
+export function restoreOptions(flags: Flags, program: Program): RestoreOptions {
   const file = fileArgument(flags, 'restore');
-  const member = orUsageError(readRestoredMember(flags, 'off'));
+  const member = orUsageError(readRestoredMember(flags, program === 'conclavectl' ? 'on' : 'off'));
   return { ...member, file, skipHashCheck: flags.bool('skip-hash-check') };
 }
 

@@ -186,19 +186,24 @@ export class RemoteCluster {
     return known;
   }
 
-  /**
-   * Makes a recovered Conclave cluster advance to the end of its revision gap, if no write has done
-   * so. Its snapshots are at that revision for etcd, so a copy would otherwise be ahead of it.
-   */
-  async crossRevisionGap(): Promise<void> {
-    const revision = await this.revision();
+  /** Whether a revision gap follows `revision`. */
+  async skipsAfter(revision: number): Promise<boolean> {
     let isSkipped = false;
     const request = { key: FIRST_KEY, countOnly: true, revision: revision + 1 };
     await this.requestOrNull(KvService.range, request, ({ status, message }) => {
       isSkipped = message.includes('been compacted');
       return status === Status.OUT_OF_RANGE;
     });
-    if (!isSkipped) return;
+    return isSkipped;
+  }
+
+  /**
+   * Makes a recovered Conclave cluster advance to the end of its revision gap, if no write has done
+   * so. Its snapshots are at that revision for etcd, so a copy would otherwise be ahead of it.
+   */
+  async crossRevisionGap(): Promise<void> {
+    const revision = await this.revision();
+    if (!(await this.skipsAfter(revision))) return;
     const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
     for await (const { canceled } of this.watch(revision + 2, signal)) if (canceled) return;
   }

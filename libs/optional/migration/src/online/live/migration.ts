@@ -25,6 +25,8 @@ import { V2Copier } from './v2-copier.js';
 
 const NEW_CLUSTER_ADVICE =
   '--to must be a new, empty cluster or a cluster restored from a snapshot of --from; see docs/guides/operators/migrate-from-etcd.md';
+const TARGET_HAS_GAP =
+  '--to was restored with a revision gap, so it cannot continue the revisions of --from. Start it empty, or restore it again with --revision-gap=off';
 const OPENED_ELSEWHERE = 'another command completed the migration; exiting';
 
 /** How often to check the replication lag and the source's compacted revision. */
@@ -157,6 +159,7 @@ async function prepare(
     if (await source.isSameAs(target)) {
       throw new Error('--from and --to are the same cluster; set --to to the new cluster');
     }
+    if (await target.skipsAfter(resumed.revision)) throw new Error(TARGET_HAS_GAP);
   } catch (error) {
     resumed.close();
     throw error;
