@@ -22,14 +22,7 @@ export class GatewayTls {
   /** Merges, because a member that is catching up or has been restored may report fewer revocations. */
   add(revocations: Revocations): void {
     const all = mergeRevocations(this.#revocations, revocations);
-    if (all !== this.#revocations) this.#enforce(all);
-  }
-
-  reset(): void {
-    this.#enforce(NO_REVOCATIONS);
-  }
-
-  #enforce(all: Revocations): void {
+    if (all === this.#revocations) return;
     this.#revocations = all;
     this.clients?.revokedPeers.set(all);
     this.peers?.revokedPeers.set({ ...all, users: [] });

@@ -27,7 +27,6 @@ export const METRICS_READ: SeriesPrefix[] = [
   'conclave_memory_usage_ratio',
   'conclave_overloaded',
   'conclave_recent_',
-  'conclave_router_cluster_unconfirmed',
   'conclave_server_auto_compaction_enabled',
   'conclave_server_auto_join_blocked',
   'conclave_server_discovery_',

@@ -33,7 +33,7 @@ const NOT_EXECUTED: Readonly<Record<string, string>> = {
   'recovery-procedures.spec.ts executes the plan': 'no-quorum forked member-down',
   'changed-addresses.spec.ts follows both remedies': 'address-changed',
   'the advice is to inspect or repair a host, a network or a client':
-    'no-answer no-leader no-reads no-writes disk-stalled status-error cut-off not-from-here silent-endpoint check-failed leader-changes behind standby many-leases many-watches slow-watches client-memory overloaded slow-disk slow-cpu slow-member few-files hash-skipped backup-behind backup-not-shared discovery-failing gateways-gone gateway-forked gateway-unconfirmed',
+    'no-answer no-leader no-reads no-writes disk-stalled status-error cut-off not-from-here silent-endpoint check-failed leader-changes behind standby many-leases many-watches slow-watches client-memory overloaded slow-disk slow-cpu slow-member few-files hash-skipped backup-behind backup-not-shared discovery-failing gateways-gone gateway-forked',
   'the advice is a change of settings or files, without a command':
     'tls-changed gateway-tls gateway-unproven setting-ignored accepts-plaintext versions-differ backup-key backup-failing backup-partial discovery-unpublished standby-missing token-conflict',
   'the finding records a past event, and the command only inspects it':

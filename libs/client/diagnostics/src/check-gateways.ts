@@ -19,7 +19,6 @@ export function checkEntryPoints(facts: ClusterFacts): readonly Finding[] {
   return [
     ...checkGateways(facts),
     ...checkGatewayTimelines(facts),
-    ...checkGatewayClusters(facts),
     ...checkGatewayCount(facts),
     ...checkServerProof(facts),
     ...checkPlaintext(facts),
@@ -100,26 +99,14 @@ function checkGatewayTimelines({ members }: ClusterFacts): Finding[] {
     {
       level: 'trouble',
       code: 'gateway-forked',
-      what: `a gateway ignores ${listOf(ignored.map(memberDisplayName))}, because it has served another timeline of this cluster`,
+      what: `a gateway ignores ${listOf(ignored.map(memberDisplayName))}, because it has served another timeline of this cluster, or cannot determine whether this is its cluster`,
       why: 'its clients time out or use other members, and the writes of that timeline may be missing here, as after a second bootstrap or reverted disks',
       cure:
-        'if the members have the data that you want to serve, stop any other members that the gateway uses, and restart the gateway and its clients; ' +
+        'if the gateway logs that an endpoint may belong to an unrelated cluster, correct its --endpoints or its discovery token, as that message advises. ' +
+        'If it does not, and the members have the data that you want to serve, stop any other members that the gateway uses, and restart the gateway and its clients; ' +
         'otherwise, stop the members, and restore their data directories or a backup',
     },
   ];
-}
-
-/** The members cannot report this, because the cluster itself may be the wrong one. */
-function checkGatewayClusters(facts: ClusterFacts): Finding[] {
-  return serversOf(facts)
-    .filter(({ metrics }) => metrics?.value('conclave_router_cluster_unconfirmed') === 1)
-    .map(({ name }) => ({
-      level: 'warning',
-      code: 'gateway-unconfirmed',
-      what: `${name} serves a cluster that lacks most of its endpoints`,
-      why: 'an unrelated cluster may have taken the address of a retired member, and would then receive the writes of its clients',
-      cure: 'check that the members above are the intended ones. Then start the missing members, or restart the gateway with only the current members in --endpoints',
-    }));
 }
 
 /** This is only a note, because no member records for how long a single gateway has been absent. */

@@ -195,7 +195,6 @@ export const CODES = [
   'accepts-plaintext',
   'gateway-forked',
   'gateway-tls',
-  'gateway-unconfirmed',
   'gateway-unproven',
   'gateways-gone',
   'gateways-missing',

@@ -397,15 +397,6 @@ test.each([
   );
 });
 
-test.each([
-  [1, ['gateway-unconfirmed']],
-  [0, []],
-])('a gateway whose cluster is unconfirmed: %i', (value, expected) => {
-  const metrics = new MetricsText(`conclave_router_cluster_unconfirmed ${value}`);
-  const gateways = [{ url: 'http://g:2379', metrics }];
-  expect(codesOf(diagnose(three(), { gateways }))).toEqual(expected);
-});
-
 const REFUSED = 'conclave_server_unproven_peer_refused_timestamp_seconds';
 test.each([
   ['one has just been refused', `${REFUSED} ${NOW_MS / 1e3 - 5}`, 'http', true, ['warning']],

@@ -21,7 +21,6 @@ let clock: SeededClock;
 let running: Map<string, Cluster & { urls: string }>;
 let served: Set<string>;
 let log: string[];
-let isUnconfirmed: boolean;
 const enforced = new Set<string>();
 
 beforeEach(() => {
@@ -88,11 +87,9 @@ function startGateway(seeds: string): LinkPool {
   const probe = {
     ...NO_PROBE,
     log: (...line: unknown[]) => void log.push(JSON.stringify(line)),
-    gauge: (_name: string, value: number) => void (isUnconfirmed = value === 1),
   };
   const revoked: RevocationPort = {
     add: ({ serials }) => serials.forEach((serial) => enforced.add(serial)),
-    reset: () => enforced.clear(),
     disconnect: () => true,
   };
   enforced.clear();
@@ -131,73 +128,78 @@ describe('a starting gateway', () => {
   });
 
   test.each([
-    ['down', 'abd', 200],
-    ['retired', 'ade', 11_000],
-  ])('needs only one endpoint if the others are %s', (_, members, ms) => {
-    start(PRODUCTION, members, 'ad');
-    startGateway('abc');
-    expect(servedDuring(ms)).toBe('production');
+    ['a minority of its endpoints is down', 'abc', 'abc', 'ab'],
+    ['the only running member lists most endpoints', 'abc', 'abd', 'a'],
+    ['most endpoints are other names of the members', 'abc', 'xyz', 'ab'],
+    ['its one endpoint is a name for all members', 'a', 'xyz', 'a'],
+    ['the cluster has grown beyond its endpoints', 'a', 'abc', 'a'],
+  ])('serves at once if %s', (_, seeds, members, responding) => {
+    start(PRODUCTION, members, responding);
+    startGateway(seeds);
+    expect(servedDuring(200)).toBe('production');
   });
 
-  test.each([STAGING, RESTORED])('leaves $name when most endpoints return', (stranger) => {
+  test.each([STAGING, RESTORED, SAME_ID])('waits for its cluster beside a stranger (%#)', (stranger) => {
     start(stranger, 'axy');
     startGateway('abc');
-    expect(servedDuring(60_000)).toBe(stranger.name);
-    expect(log.join()).toContain('lacks most of the endpoints');
+    expect(servedDuring(7_200_000)).toBe('');
+    expect(log).toEqual([expect.stringMatching(/a: cluster \d, b: no response.*--endpoints/)]);
     start(PRODUCTION, 'bc');
-    clock.run(500);
-    expect([servedDuring(9_000), servedDuring(60_000)]).toEqual(['', 'production']);
+    expect(servedDuring(500)).toBe('production');
     expect([...enforced]).toEqual(['production']);
   });
 
-  test.each([
-    ['one address is reused', 'ade', 'b', 60_000],
-    ['most addresses are reused much later', 'ade', 'bc', 3_700_000],
-    ['it had most endpoints at first', 'abc', 'bc', 60_000],
-  ])('keeps its cluster if %s', (_, members, reused, ms) => {
-    start(PRODUCTION, members);
+  test('waits if half of its endpoints are retired, until it is started without them', () => {
+    start(PRODUCTION, 'a');
+    const first = startGateway('ab');
+    expect(servedDuring(60_000)).toBe('');
+    first.close('restarting');
+    startGateway('a');
+    expect(servedDuring(200)).toBe('production');
+  });
+
+  test('serves a growing cluster once it lists most endpoints', () => {
+    start(PRODUCTION, 'a');
     startGateway('abc');
-    clock.run(ms);
+    expect(servedDuring(60_000)).toBe('');
+    start(PRODUCTION, 'ab', 'a');
+    expect(servedDuring(500)).toBe('production');
+  });
+
+  test.each(['b', 'bc'])('keeps its cluster if the addresses %s are reused later', (reused) => {
+    start(PRODUCTION, 'abc');
+    startGateway('abc');
+    clock.run(60_000);
     start(PRODUCTION, 'ade');
     start(STAGING, reused);
     clock.run(1_000);
     expect(servedDuring(60_000)).toBe('production');
   });
 
-  test('reports a cluster that lacks most endpoints until they confirm it', () => {
-    start(PRODUCTION, 'ade');
-    startGateway('abc');
-    clock.run(7_200_000);
-    expect(isUnconfirmed).toBe(true);
-    start(PRODUCTION, 'abe');
-    clock.run(1_000);
-    expect(isUnconfirmed).toBe(false);
+  test('serves the cluster of its discovery token at once, although it lacks most endpoints', () => {
+    start(PRODUCTION, 'a');
+    startGateway('abc').suggest(['a'], PRODUCTION.id);
+    expect(servedDuring(200)).toBe('production');
   });
 
-  test('does not count the members that it ignores as a confirmation', () => {
+  test.each(['', 'abc'])('waits if its token names another cluster than most of "%s"', (seeds) => {
+    start(RESTORED, 'ab');
+    const pool = startGateway(seeds);
+    pool.suggest(['a', 'b', 'c'], PRODUCTION.id);
+    expect(servedDuring(60_000)).toBe('');
+    expect(log.at(-1)).toMatch(/"discovery-cluster-id":"1".*token/);
+    pool.suggest(['a', 'b'], RESTORED.id);
+    expect(servedDuring(500)).toBe('restored');
+  });
+
+  test('serves the majority if a stranger has the ID that its token names', () => {
     start(SAME_ID, 'a');
-    startGateway('abc');
-    clock.run(11_000);
-    start(PRODUCTION, 'bcd');
-    expect(servedDuring(2_000)).toBe('staging');
-    expect(isUnconfirmed).toBe(true);
-  });
-
-  test('counts a served member at an endpoint that its cluster does not list', () => {
-    start(PRODUCTION, 'ade', 'a');
-    startGateway('abc');
-    clock.run(11_000);
-    expect(isUnconfirmed).toBe(true);
-    start(PRODUCTION, 'ade', 'b');
-    clock.run(1_000);
-    expect(isUnconfirmed).toBe(false);
-  });
-
-  test('does not report a cluster whose other members are only down', () => {
-    start(PRODUCTION, 'abc', 'a');
-    startGateway('abc');
-    expect(servedDuring(60_000)).toBe('production');
-    expect(isUnconfirmed).toBe(false);
+    start(PRODUCTION, 'bc');
+    const pool = startGateway('abc');
+    pool.expectDiscovery();
+    clock.run(200);
+    pool.suggest(['b', 'c'], PRODUCTION.id);
+    expect(servedDuring(500)).toBe('production');
   });
 
   test('serves only the cluster of its discovery token', () => {

@@ -14,13 +14,9 @@
  */
 import { type Channel, assert, hexId } from '@conclave/base';
 import {
-  PROVISIONAL_MS,
-  START_MS,
   ServedTimeline,
   chooseFirstCluster,
   chooseSuccessor,
-  coversMost,
-  isProvisional,
 } from '@conclave/recovery';
 import type { MembersFrame, TimelineSummary } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
@@ -43,8 +39,6 @@ interface PeerEndpoint {
   memberId: bigint;
   /** The URL led to another cluster while this one had a leader. */
   isReused: boolean;
-  /** The URL has led to a member that was served while the choice of this cluster was unconfirmed. */
-  hasServed: boolean;
 }
 
 /** A link to a member of a cluster that may be chosen. */
@@ -63,15 +57,18 @@ const EXCLUDED = { leaderId: 0n, term: 0, members: [], isExcluded: true };
 const ENDPOINTS_MAX = 256;
 /** Without any link for this long, the member list may be older than the DNS records. */
 const LIST_TRUSTED_MS = 60_000;
-const CHOICE_WITHDRAWN = 'most endpoints belong to another cluster';
+/** After this time, a held link's member is notified that it is ignored. The gateway logs it sooner. */
+const HELD_MS = 10_000;
 const ENDPOINTS_ADVICE =
   'start the missing members, or restart the gateway with only the current members in --endpoints';
+const DISCOVERY_ADVICE =
+  'start the cluster that has published to the discovery token; if it was replaced, create the token again';
 
 export class LinkPool {
   readonly #options: Pick<RouterOptions, 'orphanMs'>;
   readonly #ports: LinkPoolPorts;
   readonly #router: LinkRouter;
-  #timeline = new ServedTimeline();
+  readonly #timeline = new ServedTimeline();
   readonly #endpoints = new Map<string, PeerEndpoint>();
   /** The link ID of each member. A link to another timeline is not listed. */
   readonly #linked = new Map<bigint, number>();
@@ -88,11 +85,6 @@ export class LinkPool {
   #publishedId: bigint | null | 'unread' = null;
   readonly #held = new Map<PeerEndpoint, HeldLink>();
   #loggedResponders = '';
-  #provisionalUntilMs = -Infinity;
-  /** The cluster was chosen provisionally, and most seeds have not confirmed it since. */
-  #isUnconfirmed = false;
-  /** A provisional choice was contradicted. The next one is made once all streams have ended. */
-  #isWithdrawn = false;
   /** When the last link ended. Only meaningful while there are no links. */
   #linklessSinceMs = 0;
   #nextLinkId = 1;
@@ -146,7 +138,7 @@ export class LinkPool {
     if (known !== undefined) known.isListed = true;
     if (this.#closed || known !== undefined || this.#endpoints.size >= ENDPOINTS_MAX) return;
     const state = { isListed: true, lastMemberId: 0n, dial: null, memberId: 0n, isReused: false };
-    const endpoint: PeerEndpoint = { url, isSeed, hasServed: false, ...state };
+    const endpoint: PeerEndpoint = { url, isSeed, ...state };
     this.#endpoints.set(url, endpoint);
     this.#dial(endpoint);
   }
@@ -156,8 +148,6 @@ export class LinkPool {
     endpoint.dial = this.#ports.dial(endpoint.url, {
       clusterId: () => (this.#isOrphaned() ? 0n : this.#clusterId),
       connected: (member) => {
-        if (this.#isWithdrawn)
-          return this.#isOrphaned() ? this.#hold(endpoint, member) : CHOICE_WITHDRAWN;
         const isChoosing = this.#clusterId === 0n || this.#isOrphaned();
         if (isChoosing && member.clusterId !== this.#clusterId) return this.#hold(endpoint, member);
         const link = this.#connected(endpoint, member);
@@ -166,34 +156,9 @@ export class LinkPool {
       },
       refused: (code) => {
         const hasLeader = this.#timeline.hasLeader(this.#ports.clock.monotonicMs());
-        if (code !== 'other-cluster' || !hasLeader) return;
-        endpoint.isReused = true;
-        this.#withdrawIfContradicted();
+        if (code === 'other-cluster' && hasLeader) endpoint.isReused = true;
       },
     });
-  }
-
-  get #seeds(): string[] {
-    return [...this.#endpoints.values()].flatMap(({ url, isSeed }) => (isSeed ? url : []));
-  }
-
-  #withdrawIfContradicted(): void {
-    const { clock, probe } = this.#ports;
-    if (clock.monotonicMs() >= this.#provisionalUntilMs) return;
-    const urls = this.#seeds.filter((url) => this.#endpoints.get(url)?.isReused);
-    if (this.#publishedId === this.#clusterId || !coversMost(urls, this.#seeds)) return;
-    probe.log('error', `leaving this cluster, because ${CHOICE_WITHDRAWN}`, {
-      'cluster-id': hexId(this.#clusterId),
-      url: urls.join(),
-      advice: 'check it for misdirected writes, and remove retired addresses from --endpoints',
-    });
-    this.#provisionalUntilMs = -Infinity;
-    this.#isWithdrawn = true;
-    for (const endpoint of this.#endpoints.values()) {
-      if (endpoint.memberId === 0n) continue;
-      endpoint.dial?.close(CHOICE_WITHDRAWN);
-      this.#dial(endpoint);
-    }
   }
 
   /** Reports whether no member has been reachable for so long that all streams have ended. */
@@ -219,7 +184,7 @@ export class LinkPool {
           revocations: frame.revocations ?? held.report?.revocations,
         };
         this.#choose();
-        return held.owner !== null || clock.monotonicMs() - sinceMs < START_MS;
+        return held.owner !== null || clock.monotonicMs() - sinceMs < HELD_MS;
       },
       closed: (reason) => {
         if (this.#held.get(endpoint) === held) this.#held.delete(endpoint);
@@ -236,50 +201,22 @@ export class LinkPool {
       const ownerId = this.#ownerOf(endpoint);
       return report === null ? [] : { url, isReused, ownerId, clusterId: member.clusterId, report };
     });
-    const seeds = this.#seeds;
+    const seeds = [...this.#endpoints.values()].flatMap(({ url, isSeed }) => (isSeed ? url : []));
     const facts = { responders, seeds, publishedId: this.#publishedId };
     const sinceMs = Math.min(...[...this.#held.values()].map((held) => held.sinceMs));
     const waitedMs = this.#ports.clock.monotonicMs() - sinceMs;
     const served = { members: this.#list, recoveryStamp: this.#timeline.recoveryStamp };
-    const isFirst = this.#list.length === 0 || this.#isWithdrawn;
-    const chosen = isFirst
-      ? chooseFirstCluster(facts, this.#isWithdrawn ? seeds : [...this.#endpoints.keys()], waitedMs)
+    const chosen = this.#list.length === 0
+      ? chooseFirstCluster(facts, [...this.#endpoints.keys()], waitedMs)
       : chooseSuccessor(facts, served);
     if (chosen?.[0] === undefined) {
-      if (waitedMs >= START_MS / 2) this.#logResponders();
+      if (waitedMs >= HELD_MS / 2) this.#logResponders();
       return;
     }
     const urls = chosen.map(({ url }) => url);
     if (this.#clusterId !== 0n) this.#forgetCluster(urls);
     this.#clusterId = chosen[0].clusterId;
-    this.#provisionalUntilMs = -Infinity;
-    this.#setUnconfirmed(isFirst && isProvisional(facts, chosen));
-    if (this.#isUnconfirmed) {
-      this.#provisionalUntilMs = this.#ports.clock.monotonicMs() + PROVISIONAL_MS;
-      this.#ports.probe.log('warn', 'serving a cluster that lacks most of the endpoints', {
-        'cluster-id': hexId(this.#clusterId),
-        advice: ENDPOINTS_ADVICE,
-      });
-    }
     this.#endHolding(urls);
-  }
-
-  #setUnconfirmed(isUnconfirmed: boolean): void {
-    this.#isUnconfirmed = isUnconfirmed;
-    this.#ports.probe.gauge('conclave_router_cluster_unconfirmed', Number(isUnconfirmed));
-  }
-
-  /** A seed confirms the cluster if it has led to a member that was served, or is listed by one. */
-  #confirmChoice(served: PeerEndpoint): void {
-    const listed = this.#list.flatMap(({ linkUrls }) => linkUrls);
-    const own = [...this.#endpoints.values()].filter((endpoint) => {
-      const isParked = endpoint.dial === null && endpoint.memberId === served.memberId;
-      endpoint.hasServed ||= endpoint === served || isParked;
-      return endpoint.hasServed || listed.includes(endpoint.url);
-    });
-    const urls = own.map(({ url }) => url);
-    if (this.#publishedId === this.#clusterId || coversMost(urls, this.#seeds))
-      this.#setUnconfirmed(false);
   }
 
   /** Returns the listed member that the endpoint belongs to, or 0n. */
@@ -292,17 +229,19 @@ export class LinkPool {
 
   #logResponders(): void {
     const states = [...this.#endpoints.values()].map((endpoint) => {
-      const id = this.#held.get(endpoint)?.member.clusterId;
-      return `${endpoint.url}: ${id === undefined ? 'no response' : `cluster ${hexId(id)}`}`;
+      const member = this.#held.get(endpoint)?.member;
+      return `${endpoint.url}: ${member ? `cluster ${hexId(member.clusterId)}` : 'no response'}`;
     });
     const endpoints = states.join(', ');
-    if (endpoints === this.#loggedResponders) return;
-    this.#loggedResponders = endpoints;
-    this.#ports.probe.log(
-      'warn',
-      'waiting, because an endpoint may belong to an unrelated cluster',
-      { endpoints, advice: ENDPOINTS_ADVICE },
-    );
+    const id = this.#publishedId;
+    if (`${endpoints} ${id}` === this.#loggedResponders) return;
+    this.#loggedResponders = `${endpoints} ${id}`;
+    const remedy =
+      typeof id === 'bigint'
+        ? { 'discovery-cluster-id': hexId(id), advice: DISCOVERY_ADVICE }
+        : { advice: ENDPOINTS_ADVICE };
+    const text = 'waiting, because an endpoint may belong to an unrelated cluster';
+    this.#ports.probe.log('warn', text, { endpoints, ...remedy });
   }
 
   /**
@@ -336,13 +275,7 @@ export class LinkPool {
     });
     this.#list = [];
     this.#forgetPositions();
-    for (const each of this.#endpoints.values()) [each.lastMemberId, each.hasServed] = [0n, false];
-    if (!this.#isWithdrawn) return;
-    this.#isWithdrawn = false;
-    // The recoveries of an unrelated cluster must not make the next one look outdated.
-    this.#timeline = new ServedTimeline();
-    this.#ports.revoked?.reset();
-    this.#router.timelineChanged();
+    for (const each of this.#endpoints.values()) each.lastMemberId = 0n;
   }
 
   #connected(
@@ -419,7 +352,6 @@ export class LinkPool {
         const isCurrent = this.#isCurrentList(linkId, frame);
         if (isCurrent) this.#applyList(frame);
         else this.#dropUnlisted();
-        if (this.#isUnconfirmed) this.#confirmChoice(endpoint);
         const members = isCurrent ? frame.members : [];
         const isExcluded = this.#lacksAuthentication(frame);
         // A member with a leader is about to catch up.

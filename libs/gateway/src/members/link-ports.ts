@@ -38,7 +38,6 @@ export interface LinkOwner {
 /** Enforces the revoked certificates on a gateway's connections. */
 export interface RevocationPort {
   add(revocations: Revocations): void;
-  reset(): void;
   /** Closes the revoked connections. Returns true once they are closed and their calls are canceled. */
   disconnect(): boolean;
 }

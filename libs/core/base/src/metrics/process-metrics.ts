@@ -92,10 +92,6 @@ export const CONCLAVE_METRICS = [
   ),
   gauge('conclave_router_links', 'Number of members that this gateway is connected to.'),
   gauge(
-    'conclave_router_cluster_unconfirmed',
-    'Whether this gateway serves a cluster only because most of its endpoints have not responded (1) or not (0).',
-  ),
-  gauge(
     'conclave_router_open_calls',
     'Number of client requests and streams in progress on this gateway.',
   ),

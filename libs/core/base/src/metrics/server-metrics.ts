@@ -16,7 +16,7 @@ export const SERVER_METRICS = [
   gauge('conclave_server_gateways', 'Number of gateways that are connected to this member.'),
   gauge(
     'conclave_server_gateways_forked',
-    'Number of connected gateways that ignore this member, because they serve another timeline.',
+    'Number of connected gateways that ignore this member, because they serve another timeline or cannot choose a cluster.',
   ),
   gauge(
     'conclave_server_gateways_last_seen_timestamp_seconds',

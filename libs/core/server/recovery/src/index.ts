@@ -135,11 +135,7 @@ export {
   selectCluster,
 } from './operator/survey.js';
 export {
-  PROVISIONAL_MS,
-  START_MS,
   chooseFirstCluster,
   chooseSuccessor,
-  coversMost,
-  isProvisional,
 } from './gateway/cluster-choice.js';
 export { ServedTimeline } from './gateway/served-timeline.js';

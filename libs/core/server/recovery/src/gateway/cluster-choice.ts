@@ -29,39 +29,30 @@ type Cluster = readonly Responder[];
 
 /** The time for a running member or discovery service to respond. */
 const RESPONSE_MS = 1_000;
-/** The time for members that start together with the gateway. */
-export const START_MS = 10_000;
-/** How long a provisional choice can be withdrawn. A cluster that appears later suggests a mistake. */
-export const PROVISIONAL_MS = 3_600_000;
 
-/** `urls` are the seeds and those from discovery. `waitedMs` counts from the first response. */
+/**
+ * `urls` are the seeds and those from discovery. `waitedMs` counts from the first response.
+ *
+ * Time never settles the choice: a silent endpoint may be a retired member of the responding cluster, or a
+ * member of the intended one during an outage of any length.
+ */
 export function chooseFirstCluster(
   facts: ChoiceFacts,
   urls: readonly string[],
   waitedMs: number,
 ): Cluster | null {
-  const { responders, seeds, publishedId } = facts;
-  const after = (ms: number, cluster: Cluster): Cluster | null => (waitedMs >= ms ? cluster : null);
-  if (publishedId === 'unread' && waitedMs < RESPONSE_MS) return null;
-  const published = publishedCluster(facts);
-  if (published !== null) return published;
-  const isContradicted = typeof publishedId === 'bigint';
-  const clusters = clustersOf(responders);
+  const { responders, publishedId } = facts;
+  const hasWaited = waitedMs >= RESPONSE_MS;
+  if (publishedId === 'unread' && !hasWaited) return null;
+  const isPublished = typeof publishedId === 'bigint';
+  const clusters = isPublished ? publishedClusters(facts) : clustersOf(responders);
   const majority = onlyOne(clusters.filter((one) => coversMost(urlsOf(one), urls)));
-  if (majority !== null) return after(isContradicted ? START_MS : 0, majority);
+  if (majority !== null) return majority;
   const sole = onlyOne(clusters);
-  if (sole === null) return null;
-  if (isContradicted) return coversMost(urlsOf(sole), seeds) ? after(START_MS, sole) : null;
-  // The silent endpoints may be retired members of this cluster, or the members of another one.
-  if (!coversMost(knownUrlsOf(sole), urls)) return after(START_MS, sole);
+  if (sole === null || isPublished) return sole;
+  if (!coversMost(knownUrlsOf(sole), urls)) return null;
   // Without a leader, the list may be that of a cluster that a restore has replaced.
-  return after(sole.some(({ report }) => report.leaderId !== 0n) ? 0 : RESPONSE_MS, sole);
-}
-
-/** Reports whether the first cluster was chosen only because no other one responded. */
-export function isProvisional({ seeds, publishedId }: ChoiceFacts, chosen: Cluster): boolean {
-  if (seeds.length === 0 || chosen[0]?.clusterId === publishedId) return false;
-  return !coversMost(knownUrlsOf(chosen), seeds);
+  return hasWaited || sole.some(({ report }) => report.leaderId !== 0n) ? sole : null;
 }
 
 /** Chooses the cluster that has replaced the served one, which is unreachable. */
@@ -82,11 +73,11 @@ export function chooseSuccessor(
       return displaced.length > 0 || coversMost(urlsOf(atSeeds), seeds);
     return coversMost(urlsOf(atSeeds.filter(({ ownerId }) => ownerId !== 0n)), seeds);
   };
-  return publishedCluster(facts) ?? onlyOne(clustersOf(responders).filter(isSuccessor));
+  return onlyOne(publishedClusters(facts)) ?? onlyOne(clustersOf(responders).filter(isSuccessor));
 }
 
-function publishedCluster({ responders, publishedId }: ChoiceFacts): Cluster | null {
-  return onlyOne(clustersOf(responders.filter(({ clusterId }) => clusterId === publishedId)));
+function publishedClusters({ responders, publishedId }: ChoiceFacts): Cluster[] {
+  return clustersOf(responders.filter(({ clusterId }) => clusterId === publishedId));
 }
 
 /** Clusters that were bootstrapped with the same flags have the same ID, but different origins. */
@@ -106,7 +97,7 @@ function clustersOf(responders: readonly Responder[]): Cluster[] {
 }
 
 /** While TLS is being enabled, an address is listed with both schemes. It counts once. */
-export function coversMost(urls: readonly string[], all: readonly string[]): boolean {
+function coversMost(urls: readonly string[], all: readonly string[]): boolean {
   const addressOf = (url: string): string => url.replace(/^https?:/, '');
   const [covered, addresses] = [new Set(urls.map(addressOf)), new Set(all.map(addressOf))];
   return 2 * [...addresses].filter((address) => covered.has(address)).length > addresses.size;

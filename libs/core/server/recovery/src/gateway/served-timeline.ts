@@ -19,7 +19,6 @@
 import { type MembersFrame, SUMMARY_EPOCHS_MAX, type TimelineSummary } from '@conclave/wire';
 import { copyOfSummary } from '../model/data-copy.js';
 import { areForked } from '../model/timelines.js';
-import { PROVISIONAL_MS } from './cluster-choice.js';
 
 /** Longer than an election. */
 const LEADERLESS_MS = 10_000;
@@ -28,6 +27,8 @@ const LEADERLESS_MS = 10_000;
  * and may stay that way.
  */
 const FIRST_EPOCH_MS = 10_000;
+/** How long the gateway can return to a displaced timeline. */
+const PROVISIONAL_MS = 3_600_000;
 const LEFT_ORIGINS_MAX = 64;
 const INCARNATIONS_MAX = 64;
 
