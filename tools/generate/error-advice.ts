@@ -22,7 +22,7 @@ export const ADVICE: Readonly<Record<string, string>> = {
   'feature-not-supported':
     'A member does not support the proposed feature number. Upgrade all members, including learners, and retry.',
   importing:
-    'Write to the source cluster until you run `conclavectl migrate switch`. To abandon the migration, run `conclavectl migrate abort`.',
+    'Write to the source cluster until you run `conclavectl migrate switch --stop-writes`. To abandon the migration, run `conclavectl migrate abort`.',
   'response-memory':
     'The memory budget for large responses is exhausted. Retry with backoff, read responses promptly, or request smaller pages.',
   'response-too-large': 'Read the range in pages, or with `RangeStream`.',

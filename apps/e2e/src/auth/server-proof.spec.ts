@@ -150,7 +150,10 @@ test('a migration that enables authentication does not cut off a gateway', async
       stderr: expect.stringContaining('would cut off the gateway g1'),
     });
     await restart(m1, TRUSTED);
-    const switched = await runApp('cli', migrate.toSpliced(1, 0, 'switch'));
+    const switched = await runApp(
+      'cli',
+      migrate.toSpliced(1, 0, 'switch', '--keep-source-writable'),
+    );
     expect(switched).toMatchObject({ code: 0, stderr: '' });
     await isServing(cluster.gateways[0] as GatewaySlot);
   } finally {

@@ -86,7 +86,7 @@ test('no revision is reused, through repeated restores and the move back to etcd
   expect((await restore(uncrossed, '--revision-gap=off')).stdout).toBe(plain.stdout);
   await etcd.restore(uncrossed);
   const migration = ['migrate', 'switch', '--from', endpoints, '--to', etcd.endpoints];
-  const { stdout, stderr } = await cli(...migration);
+  const { stdout, stderr } = await cli(...migration, '--keep-source-writable');
   const [, end = ''] = /keys match at revision (\d+)/.exec(stdout + stderr) ?? [];
   expect(Number(end)).toBeGreaterThan(first);
   expect(await get(endpoints, 2)).toBe('old');

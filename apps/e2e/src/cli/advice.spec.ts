@@ -45,7 +45,7 @@ const NOT_EXECUTED: Readonly<Record<string, string>> = {
   'it needs Compose, or the command-line client of NATS':
     'hosts-differ host-service-failing gateways-missing default-feed-token feed-storage feed-state-too-large',
   'the tests of its feature run the same command, but do not read it from doctor':
-    'feed-interrupted feed-stopped backup-forked certificate-ends',
+    'feed-interrupted feed-stopped backup-forked certificate-ends migrated',
 };
 
 const MIB = 1024 * 1024;

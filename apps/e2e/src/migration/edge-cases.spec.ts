@@ -73,11 +73,18 @@ describe('a live migration', () => {
     const nobody = await conclavectl('migrate', ...sides);
     expect(nobody).toMatchObject({ code: 1, stdout: '' });
     expect(nobody.stderr).toContain('user name is empty');
+    const unchosen = await conclavectl('migrate', 'switch', ...sides, ...root);
+    expect(unchosen).toMatchObject({ code: 2, stdout: '' });
     const done = await conclavectl('migrate', 'switch', ...sides, ...root, '--stop-writes');
     expect(done).toMatchObject({ code: 0, stderr: '' });
     expect(done.stdout).toContain('switched at revision 2');
+    expect(done.stdout).toContain('still accepts changes to users, roles and members');
 
-    expect((await ask(...root, 'put', 'a', 'late')).stderr).toContain('database space exceeded');
+    for (const write of ['put a late', 'del a', 'lease grant 60'])
+      expect((await ask(...root, ...write.split(' '))).stderr).toContain('corrupt cluster');
+    expect((await ask(...root, 'get', 'a')).stdout).toBe('a\nb\n');
+    await ask(...root, 'alarm', 'disarm');
+    expect((await ask(...root, 'put', 'a', 'back')).stdout).toBe('OK\n');
     expect((await cluster.etcdctl(['get', 'a'])).stderr).toContain('user name is empty');
     const hers = ['--user', 'ann:hers'];
     expect((await cluster.etcdctl([...hers, 'get', 'a'])).stdout).toBe('a\nb\n');
@@ -169,8 +176,9 @@ describe('a live migration', () => {
     expect(seen.at(-1)).toBe('next');
     watch.close();
     client.close();
-    const done = await conclavectl('migrate', 'switch', ...sides);
-    expect(done.stdout).toContain('switched at revision');
+    const done = await conclavectl('migrate', 'switch', ...sides, '--keep-source-writable');
+    expect(done.stdout).toMatch(/switched at revision.*\n--from still accepts writes/);
+    await source.client.put({ key: Buffer.from('rehearsal') });
     expect(await first.ended).toEqual({ code: 0, signal: null });
   });
 });

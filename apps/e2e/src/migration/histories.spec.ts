@@ -88,7 +88,11 @@ sampledEach(
       await until('the first copy ends', () => follower.output !== '');
       expect(follower.output).toContain('copied up to revision');
       await history.during?.(etcd);
-      const switched = await runApp('cli', ['migrate', 'switch', ...sides], { timeoutMs: 60_000 });
+      const switched = await runApp(
+        'cli',
+        ['migrate', 'switch', ...sides, '--keep-source-writable'],
+        { timeoutMs: 60_000 },
+      );
       expect(switched).toMatchObject({ code: 0, stderr: '' });
 
       const [theirs, ours] = [new RawClient(etcd.endpoints), new RawClient(cluster.endpoints)];

@@ -193,12 +193,12 @@ describe(`a live migration (SEED=${SEED})`, () => {
     await etcdctl(source.endpoint, ['user', 'passwd', 'ann', '--interactive=false'], 'other\n');
     const grantedMs = performance.now();
     await source.client.leaseGrant(7n, 300);
-    const last = migrate('switch', ...sides);
+    const last = migrate('switch', ...sides, '--keep-source-writable');
     running.push(last);
     await waitForOutput(last, 'stop the clients');
     await writer.stop();
     expect(await ended(last)).toMatch(
-      /hashes match at revision (\d+): HashKV \d+\nswitched at revision \1: .*\nexit 0$/,
+      /hashes match at revision (\d+): HashKV \d+\nswitched at revision \1: .*\n--from still .*\nexit 0$/,
     );
     expect(await ended(second)).toMatch(/another command completed the migration.*\nexit 0$/);
 
@@ -253,10 +253,10 @@ describe(`a live migration (SEED=${SEED})`, () => {
     };
     await until('etcd has the revocation', isCopied);
     await follower.stop();
-    const last = migrate('switch', ...sides);
+    const last = migrate('switch', ...sides, '--keep-source-writable');
     running.push(last);
     expect(await ended(last)).toMatch(
-      /hashes match at revision .*\nswitched at revision .*\nexit 0$/,
+      /hashes match at revision .*\nswitched at revision .*\n--from still .*\nexit 0$/,
     );
     expect(await hashOf(restored.endpoint)).toBe(await hashOf(members()[0] as string));
     const lease = await restored.client.call(LeaseService.leaseTimeToLive, { ID: LASTING });
@@ -267,8 +267,14 @@ describe(`a live migration (SEED=${SEED})`, () => {
     const next = await TestCluster.start({ members: 1 });
     running.push(next);
     const sides = ['--from', members().join(','), '--to', next.endpoints];
-    expect(await ended(migrate('switch', ...sides))).toMatch(/\nswitched at revision .*\nexit 0$/);
+    const switched = await ended(migrate('switch', ...sides, '--stop-writes'));
+    expect(switched).toMatch(/\nswitched at revision .*\n--from now rejects .*\n.*\nexit 0$/);
     expect(await hashOf(next.endpoints)).toBe(await hashOf(members()[0] as string));
+    expect((await cluster.etcdctl(['del', '--from-key', 'a'])).stderr).toContain('corrupt cluster');
+    const doctor = await runApp('cli', ['doctor', '--endpoints', members().join(',')]);
+    expect(doctor.stdout).toContain('a migration has replaced this cluster');
+    expect(doctor.stdout).not.toMatch(/different data|removed member/);
+    expect(await cluster.etcdctl(['alarm', 'disarm'])).toMatchObject({ code: 0 });
   });
 
   it('rejects a target that holds other data or is in use', async () => {

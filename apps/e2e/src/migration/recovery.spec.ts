@@ -75,7 +75,14 @@ test('a first copy that failed is aborted, or resumed once the cause is fixed', 
   target.startMember(member, LARGE_REQUESTS);
   const isLive = async () => (await httpGet(`${member.clientUrl}/livez`)).status === 200;
   await until('the member has restarted', isLive);
-  const resumed = await migrate('switch', '--from', source.endpoints, '--to', member.clientUrl);
+  const resumed = await migrate(
+    'switch',
+    '--keep-source-writable',
+    '--from',
+    source.endpoints,
+    '--to',
+    member.clientUrl,
+  );
   expect(resumed.stdout).toContain('switched at revision 2');
 
   const late = await migrate('abort', '--to', member.clientUrl);

@@ -1,6 +1,6 @@
 /** Checks the storage quota, memory, data consistency, backups, leases and watches. */
 import { escapeText, formatBytes } from '@conclave/base';
-import { AlarmType } from '@conclave/wire';
+import { AlarmType, MIGRATED_ALARM_ID } from '@conclave/wire';
 import {
   DEFRAGMENT,
   DISARM,
@@ -35,13 +35,24 @@ const HASH_SKIPPED: Finding = {
   cure: advice`to wait longer for the hashes, run as a user with the root role: ${runDoctor('--hash --command-timeout 1m')}`,
 };
 
+const MIGRATED: Finding = {
+  level: 'trouble',
+  code: 'migrated',
+  rejectsWrites: 'cluster',
+  what: 'a migration has replaced this cluster, or is about to: `migrate switch --stop-writes` has raised its alarms',
+  why: 'writes to this cluster would not reach the target of the migration, so they are rejected; the data is intact',
+  cure: advice`move the clients to the target, and stop this cluster; only to abandon the target and its later writes, run: ${DISARM}`,
+};
+
 export function checkState(given: ClusterFacts): readonly Finding[] {
   // Listing alarms requires a quorum, but Status includes them too.
   const current = mostCurrent(given.members);
-  const alarms = given.alarms ?? (current === undefined ? null : parseStatusErrors(current).alarms);
+  const all = given.alarms ?? (current === undefined ? null : parseStatusErrors(current).alarms);
+  const alarms = all?.filter(({ memberID }) => memberID !== MIGRATED_ALARM_ID) ?? null;
   const facts = { ...given, alarms };
   const isMemoryAlarm = hasAlarm(alarms) && isMemoryFuller(facts.members);
   return [
+    ...(alarms?.length === all?.length ? [] : [MIGRATED]),
     ...checkSpace(facts, hasAlarm(alarms) && !isMemoryAlarm),
     ...checkStateMemory(facts, isMemoryAlarm),
     ...checkCompaction(facts),
@@ -156,9 +167,7 @@ function checkSpace({ members, prefixes }: ClusterFacts, isAlarmed: boolean): re
  * ensures that it is free before the alarm is disarmed.
  */
 function spaceAdvice(members: readonly MemberFacts[], isFull: boolean, isNear: boolean): Advice {
-  // After a migration, the alarm is all that keeps clients from writing to both clusters.
-  if (!isNear)
-    return advice`unless a migration with --stop-writes has replaced this cluster, run: ${DISARM}`;
+  if (!isNear) return DISARM;
   const revision = Math.max(...members.map(({ status }) => status?.header?.revision ?? 0));
   const disarm = isFull ? [' && ', DISARM] : [];
   return [

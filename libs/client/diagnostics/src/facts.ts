@@ -120,6 +120,7 @@ export const CODES = [
   'no-reads',
   'no-writes',
   'migrating',
+  'migrated',
   'disk-stalled',
   'status-error',
   'cut-off',

@@ -1,6 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { AlarmType, HashKVResponse, StatusErrorKind, type StatusResponse } from '@conclave/wire';
+import {
+  AlarmType,
+  MIGRATED_ALARM_ID,
+  HashKVResponse,
+  StatusErrorKind,
+  type StatusResponse,
+} from '@conclave/wire';
 import {
   CODES,
   type ClusterFacts,
@@ -276,7 +282,7 @@ test('attributes a hash mismatch to the minority, at the same compaction revisio
 test('recommends commands according to quota usage', () => {
   const alarms = [{ memberID: 3n, alarm: AlarmType.NOSPACE }];
   const [empty] = diagnose(three(), { alarms });
-  expect(empty?.cure).toMatch(/^unless a migration .*, run: conclavectl alarm disarm$/);
+  expect(empty?.cure).toMatch(/conclavectl alarm disarm$/);
   const status = { ...(memberOf(3).status as StatusResponse), dbSizeInUse: 900, dbSize: 900 };
   const [near] = diagnose(three({ status }));
   expect(near).toMatchObject({ code: 'quota-near', level: 'warning' });
@@ -395,6 +401,19 @@ test.each([
   expect(findings.map(({ level, what }) => `${level} ${what.split(' because')[0]}`)).toEqual(
     expected,
   );
+});
+
+test("a migration's alarms report neither corruption nor a lack of space, and hide no real alarm", () => {
+  const alarms = [AlarmType.NOSPACE, AlarmType.CORRUPT].map((alarm) => ({
+    memberID: MIGRATED_ALARM_ID,
+    alarm,
+  }));
+  expect(codesOf(diagnose(three(), { alarms }))).toEqual(['migrated']);
+  const withReal = [...alarms, { memberID: 1n, alarm: AlarmType.CORRUPT }];
+  expect(codesOf(diagnose(three(), { alarms: withReal })).toSorted()).toEqual([
+    'corrupt',
+    'migrated',
+  ]);
 });
 
 const REFUSED = 'conclave_server_unproven_peer_refused_timestamp_seconds';

@@ -139,15 +139,18 @@ describe('a starting gateway', () => {
     expect(servedDuring(200)).toBe('production');
   });
 
-  test.each([STAGING, RESTORED, SAME_ID])('waits for its cluster beside a stranger (%#)', (stranger) => {
-    start(stranger, 'axy');
-    startGateway('abc');
-    expect(servedDuring(7_200_000)).toBe('');
-    expect(log).toEqual([expect.stringMatching(/a: cluster \d, b: no response.*--endpoints/)]);
-    start(PRODUCTION, 'bc');
-    expect(servedDuring(500)).toBe('production');
-    expect([...enforced]).toEqual(['production']);
-  });
+  test.each([STAGING, RESTORED, SAME_ID])(
+    'waits for its cluster beside a stranger (%#)',
+    (stranger) => {
+      start(stranger, 'axy');
+      startGateway('abc');
+      expect(servedDuring(7_200_000)).toBe('');
+      expect(log).toEqual([expect.stringMatching(/a: cluster \d, b: no response.*--endpoints/)]);
+      start(PRODUCTION, 'bc');
+      expect(servedDuring(500)).toBe('production');
+      expect([...enforced]).toEqual(['production']);
+    },
+  );
 
   test('waits if half of its endpoints are retired, until it is started without them', () => {
     start(PRODUCTION, 'a');

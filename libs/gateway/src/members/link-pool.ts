@@ -13,11 +13,7 @@
  * to other clusters are held without being used (see `chooseFirstCluster`).
  */
 import { type Channel, assert, hexId } from '@conclave/base';
-import {
-  ServedTimeline,
-  chooseFirstCluster,
-  chooseSuccessor,
-} from '@conclave/recovery';
+import { ServedTimeline, chooseFirstCluster, chooseSuccessor } from '@conclave/recovery';
 import type { MembersFrame, TimelineSummary } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import type { Router } from '../router.js';
@@ -206,9 +202,10 @@ export class LinkPool {
     const sinceMs = Math.min(...[...this.#held.values()].map((held) => held.sinceMs));
     const waitedMs = this.#ports.clock.monotonicMs() - sinceMs;
     const served = { members: this.#list, recoveryStamp: this.#timeline.recoveryStamp };
-    const chosen = this.#list.length === 0
-      ? chooseFirstCluster(facts, [...this.#endpoints.keys()], waitedMs)
-      : chooseSuccessor(facts, served);
+    const chosen =
+      this.#list.length === 0
+        ? chooseFirstCluster(facts, [...this.#endpoints.keys()], waitedMs)
+        : chooseSuccessor(facts, served);
     if (chosen?.[0] === undefined) {
       if (waitedMs >= HELD_MS / 2) this.#logResponders();
       return;

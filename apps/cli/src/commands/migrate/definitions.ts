@@ -1,7 +1,7 @@
 /** The rows of `migrate` in the command table. */
 import { type Command, localCommands } from '../../shared/command.js';
 import { MIGRATE_STORAGE } from '../etcdutl/flags.js';
-import { MIGRATE_FILES, MIGRATE_LIVE } from './flags.js';
+import { MIGRATE_FILES, MIGRATE_LIVE, SWITCH_FLAGS } from './flags.js';
 
 const migrate: Command['load'] = async () => (await import('./migrate-command.js')).migrateCommand;
 
@@ -9,7 +9,7 @@ export const MIGRATE_COMMANDS = localCommands('files', {
   'migrate --from-data-dir DIR --data-dir DIR | --from LIST --to LIST': {
     summary: 'Migrates an etcd cluster to Conclave, offline or live',
     flags: [...MIGRATE_FILES, ...MIGRATE_LIVE, ...MIGRATE_STORAGE.slice(1)],
-    unusedFlags: ['stop-writes', 'skip-v2-keys', 'source-lost'],
+    unusedFlags: SWITCH_FLAGS,
     about: `Offline: --from-data-dir converts the data directory of a stopped etcd member into the
 data directory of one member of a new Conclave cluster. The source is not modified.
 
@@ -34,7 +34,11 @@ given by --data-dir.`,
     unusedFlags: ['start-over', 'temp-dir'],
     about: `Waits until writes to the source have stopped, verifies that both clusters have the same
 data, and then enables client writes on the target. Between Conclave clusters, it also copies quotas
-and v2 keys. It first lists what it does not copy. Accepts the same connection flags as migrate.`,
+and v2 keys. It first lists what it does not copy. Accepts the same connection flags as migrate.
+
+Later writes to the source are lost, so one of two flags is required. --stop-writes makes the source
+reject all changes to keys and leases until its alarms are disarmed. --keep-source-writable is for a
+rehearsal, or for a source whose clients you stop yourself.`,
     examples: ['migrate switch --from 10.0.0.1:2379 --to 10.0.0.2:2379 --stop-writes'],
     load: migrate,
   },

@@ -1,6 +1,7 @@
 import { readLiveMigration } from './live.js';
 
 const SIDES = ['--from', 'a:1,b:1', '--to', 'c:1'];
+const KEEP = '--keep-source-writable';
 
 function plan(...args: string[]): Exclude<ReturnType<typeof readLiveMigration>, string> {
   const found = readLiveMigration([...SIDES, ...args], {});
@@ -22,6 +23,14 @@ test('the target uses the credentials of the source by default', () => {
   expect(plan('--to-user', 'root:a').from?.login).toBeNull();
 });
 
+test('a switch takes either choice, and needs none without a source', () => {
+  expect(plan('switch', '--stop-writes').stopsWrites).toBe(true);
+  expect(plan('switch', KEEP).stopsWrites).toBe(false);
+  expect(readLiveMigration(['switch', '--source-lost', '--to', 'c:1'], {})).toMatchObject({
+    switches: true,
+  });
+});
+
 test.each([
   [['--from', 'a:1'], 'requires --from LIST and --to LIST'],
   [
@@ -31,6 +40,10 @@ test.each([
   [['--from', 'a:1,b:1', '--to', 'c:1,b:1'], 'http://b:1 is in both --from and --to'],
   [[...SIDES, 'back'], 'unexpected argument "back"'],
   [[...SIDES, '--stop-writes'], '--stop-writes can only be used with migrate switch'],
+  [[...SIDES, KEEP], `${KEEP} can only be used with migrate switch`],
+  [['switch', ...SIDES], `migrate switch requires --stop-writes or ${KEEP}`],
+  [['switch', ...SIDES, '--stop-writes=false'], 'migrate switch requires --stop-writes or'],
+  [['switch', ...SIDES, '--stop-writes', KEEP], `--stop-writes cannot be used with ${KEEP}`],
   [[...SIDES, '--skip-v2-keys'], '--skip-v2-keys can only be used with migrate switch'],
   [[...SIDES, '--source-lost'], '--source-lost can only be used with migrate switch'],
   [['switch', ...SIDES, '--source-lost'], '--source-lost cannot be used with --from'],

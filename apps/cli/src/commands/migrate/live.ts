@@ -20,7 +20,7 @@ import { type Flags, readFlags } from '../../shared/flags/parse-flags.js';
 import { describeFileError } from '../../shared/subcommand/errors.js';
 import type { Output } from '../../shared/terminal/output.js';
 import { ProgressBar } from '../../shared/terminal/progress-bar.js';
-import { MIGRATE_LIVE } from './flags.js';
+import { MIGRATE_LIVE, SWITCH_FLAGS } from './flags.js';
 
 /** How long the migration may take to stop after a signal. */
 const STOP_TIMEOUT_MS = 3_000;
@@ -37,6 +37,10 @@ const SPEC = [
     CLUSTER_FLAGS.map((flag) => ({ ...flag, name: side + flag.name })),
   ),
 ];
+
+const CHOICE_REQUIRED =
+  'migrate switch requires --stop-writes or --keep-source-writable, because writes to --from after the switch are lost. ' +
+  'Use --stop-writes to make --from reject them, or --keep-source-writable for a rehearsal, or if you stop all its clients';
 
 export interface LiveMigration extends Omit<MigrationOptions, 'signal'> {
   /** `migrate abort`. */
@@ -61,11 +65,12 @@ export function readLiveMigration(
   if (aborts && (flags.isSet('from') || !flags.isSet('to'))) {
     return 'migrate abort requires --to LIST and does not accept --from';
   }
+  const misplaced = switches ? undefined : SWITCH_FLAGS.find((name) => flags.bool(name));
+  if (misplaced !== undefined) return `--${misplaced} can only be used with migrate switch`;
   const [stopsWrites, isLost] = [flags.bool('stop-writes'), flags.bool('source-lost')];
-  if (stopsWrites && !switches) return '--stop-writes can only be used with migrate switch';
-  const skipsV2Keys = flags.bool('skip-v2-keys');
-  if (skipsV2Keys && !switches) return '--skip-v2-keys can only be used with migrate switch';
-  if (isLost && !switches) return '--source-lost can only be used with migrate switch';
+  const staysWritable = flags.bool('keep-source-writable');
+  if (stopsWrites && staysWritable)
+    return '--stop-writes cannot be used with --keep-source-writable';
   if (isLost && flags.isSet('from')) return '--source-lost cannot be used with --from';
   const from = isLost || aborts ? null : readClusterFlags(flags, 'from', environment);
   if (typeof from === 'string') return from;
@@ -75,6 +80,7 @@ export function readLiveMigration(
   const both = to.endpoints.find((endpoint) => from?.endpoints.includes(endpoint));
   if (both !== undefined)
     return `${both} is in both --from and --to; they must be different clusters`;
+  if (switches && !isLost && !stopsWrites && !staysWritable) return CHOICE_REQUIRED;
   return {
     from,
     // Users are copied with their passwords, so the source's credentials also work on the target.
@@ -82,7 +88,7 @@ export function readLiveMigration(
     aborts,
     switches,
     stopsWrites,
-    skipsV2Keys,
+    skipsV2Keys: flags.bool('skip-v2-keys'),
     startsOver: flags.bool('start-over'),
     tempDir: flags.given('temp-dir') ?? null,
   };

@@ -50,7 +50,10 @@ export const DEFRAGMENT = client('defrag --cluster', QUORUM);
 export const DISARM = client('alarm disarm', QUORUM);
 export const setQuota = (args: string): Action => client(`quota set ${args}`, QUORUM);
 export const EXPIRE_TIMELINE = client('backup expire --from URL --timeline N', HISTORY);
-export const SWITCH_MIGRATION = client('migrate switch --from SOURCE --to TARGET', QUORUM);
+export const SWITCH_MIGRATION = client(
+  'migrate switch --from SOURCE --to TARGET --stop-writes',
+  QUORUM,
+);
 export const RESUME_MIGRATION = client('migrate --from SOURCE --to TARGET', QUORUM);
 export const ABORT_MIGRATION = client('migrate abort --to TARGET', HISTORY);
 export const CLAIM_FEED = client('put _conclave/feed-owner/STREAM PEER_URL', QUORUM);

@@ -75,3 +75,9 @@ export const SERVER_PROOF_REMEDY =
   'certificates in --peer-cert-allowed-cn or --peer-cert-allowed-hostname on every member. If only ' +
   'servers can reach the peer ports, start every member with --peer-network-trusted instead. ' +
   'See docs/guides/operators/security.md#protect-the-peer-port';
+
+/**
+ * The member ID under which `migrate switch --stop-writes` raises its alarms: "migrated" in ASCII. It names
+ * no member, so none is replaced as corrupt, and clearing these alarms leaves real ones active.
+ */
+export const MIGRATED_ALARM_ID = 0x6d69677261746564n;

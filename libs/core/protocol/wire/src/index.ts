@@ -133,7 +133,12 @@ export {
   type WatermarkReport,
 } from './raft/message.js';
 export { QUOTA_PREFIX_BYTES_MAX, QuotaError } from './quota-constants.js';
-export { EtcdError, PASSWORD_NOT_CHANGEABLE, SERVER_PROOF_REMEDY } from './etcd-errors.js';
+export {
+  EtcdError,
+  MIGRATED_ALARM_ID,
+  PASSWORD_NOT_CHANGEABLE,
+  SERVER_PROOF_REMEDY,
+} from './etcd-errors.js';
 export { type LockQueueSource, LockQueues } from './concurrency/lock-queues.js';
 export { QueueEntry, QueueKeys, type RunRemoval } from './concurrency/queue-keys.js';
 export {

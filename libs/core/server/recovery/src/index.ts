@@ -134,8 +134,5 @@ export {
   type Survey,
   selectCluster,
 } from './operator/survey.js';
-export {
-  chooseFirstCluster,
-  chooseSuccessor,
-} from './gateway/cluster-choice.js';
+export { chooseFirstCluster, chooseSuccessor } from './gateway/cluster-choice.js';
 export { ServedTimeline } from './gateway/served-timeline.js';

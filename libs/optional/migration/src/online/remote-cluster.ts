@@ -12,13 +12,14 @@ import { type Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import { OUTAGE, isTransient } from '@conclave/sdk/transient';
 import {
   AlarmAction,
-  AlarmType,
+  type AlarmType,
   AuthService,
   EtcdError,
   type HashKVResponse,
   KeyValue,
   KvService,
   LeaseService,
+  MIGRATED_ALARM_ID,
   MaintenanceService,
   type MethodDescriptor,
   WatchResponse,
@@ -273,15 +274,10 @@ export class RemoteCluster {
     return lines.join('\n');
   }
 
-  /**
-   * Raises the NOSPACE alarm, which rejects puts and lease grants but no other write. Returns a
-   * function that clears it.
-   */
-  async rejectPuts(): Promise<() => Promise<unknown>> {
-    const { header } = await this.request(MaintenanceService.status, {});
-    const alarm = { memberID: header?.memberId ?? 0n, alarm: AlarmType.NOSPACE };
+  /** Returns a function that clears the alarm. */
+  async raiseAlarm(alarm: AlarmType): Promise<() => Promise<unknown>> {
     const send = (action: AlarmAction): Promise<unknown> =>
-      this.request(MaintenanceService.alarm, { ...alarm, action });
+      this.request(MaintenanceService.alarm, { memberID: MIGRATED_ALARM_ID, alarm, action });
     await send(AlarmAction.ACTIVATE);
     return () => send(AlarmAction.DEACTIVATE);
   }

@@ -1,6 +1,7 @@
 import { EventEmitter, once } from 'node:events';
 import { encodeUtf8 } from '@conclave/base';
 import {
+  AlarmType,
   Event,
   EventType,
   HashKVResponse,
@@ -16,7 +17,8 @@ import type { V2Copier } from './v2-copier.js';
 
 /** Two equal, idle clusters. A test changes `state`, or replaces methods. */
 function clusters() {
-  const state = { revision: 9, authRevision: 1, v2Writes: 0, hasAlarm: false, isOpen: false };
+  const state = { revision: 9, authRevision: 1, v2Writes: 0, isOpen: false };
+  const alarms = new Set<AlarmType>();
   const hash = () => Promise.resolve(HashKVResponse.create({ compactRevision: -1 }));
   const source: Partial<RemoteCluster> = {
     revision: async () => state.revision,
@@ -26,9 +28,9 @@ function clusters() {
     ttlsOf: async () => new Map(),
     authState: async () => ({ enabled: true, revision: state.authRevision }),
     requestOrNull: async () => null,
-    rejectPuts: async () => {
-      state.hasAlarm = true;
-      return async () => (state.hasAlarm = false);
+    raiseAlarm: async (alarm) => {
+      alarms.add(alarm);
+      return async () => alarms.delete(alarm);
     },
     nextEndpoint: () => Promise.reject(new Error('there are no leases to renew')),
     async *watch() {
@@ -63,24 +65,44 @@ function clusters() {
     };
     return switchOver(options, report as MigrationReporter, new AbortController().signal);
   };
-  return { state, source, target, run };
+  return { state, alarms, source, target, v2, run };
 }
 
 test.concurrent('the switch fails and leaves the target closed if it is compacted further than the source and has other keys', async () => {
-  const { state, source, target, run } = clusters();
+  const { state, alarms, source, target, run } = clusters();
   target.hash = async () => HashKVResponse.create({ compactRevision: 5 });
   source.keysDigest = async () => 'source';
   await expect(run()).rejects.toThrow('the keys of --to differ');
-  expect(state).toMatchObject({ isOpen: false, hasAlarm: false });
+  expect({ isOpen: state.isOpen, alarms: [...alarms] }).toEqual({ isOpen: false, alarms: [] });
 });
 
-test.concurrent('the switch reports the writes that the NOSPACE alarm lets through after it', async () => {
-  const { state, target, run } = clusters();
+test.concurrent('a switch that fails in its last step clears both alarms', async () => {
+  const { alarms, v2, run } = clusters();
+  v2.finish = () => Promise.reject(new Error(`failed with ${alarms.size} alarms`));
+  await expect(run()).rejects.toThrow('failed with 2 alarms');
+  expect([...alarms]).toEqual([]);
+});
+
+test.concurrent('the switch includes a delete that arrives just before the source rejects them', async () => {
+  const { state, alarms, source, target, run } = clusters();
+  const { raiseAlarm } = source as RemoteCluster;
+  source.raiseAlarm = (alarm) => {
+    if (alarm === AlarmType.CORRUPT) Object.assign(target, { revision: ++state.revision });
+    return raiseAlarm(alarm);
+  };
+  const opened: unknown[] = [];
+  target.open = async (revision) => void opened.push({ revision, alarms: [...alarms] });
+  await run();
+  expect(opened).toEqual([{ revision: 10, alarms: [AlarmType.NOSPACE, AlarmType.CORRUPT] }]);
+});
+
+test.concurrent('the switch reports the writes that the source still receives after it', async () => {
+  const { state, alarms, target, run } = clusters();
   target.open = async () => {
     Object.assign(state, { revision: 10, authRevision: 2, v2Writes: 1 });
   };
   await expect(run()).rejects.toThrow('delete "a", changes to users or roles, changes to v2 keys.');
-  expect(state.hasAlarm).toBe(true);
+  expect(alarms.size).toBe(2);
 });
 
 test.concurrent('the switch copies users again if they change while it compares the clusters', async () => {
@@ -97,7 +119,7 @@ test.concurrent('the switch copies users again if they change while it compares 
 });
 
 test.concurrent('a switch that stops the clients itself waits until every lease has been renewed', async () => {
-  const { state, source, target, run } = clusters();
+  const { state, alarms, source, target, run } = clusters();
   const events: string[] = [];
   const [sent, read] = [new EventEmitter(), new EventEmitter()];
   const stream = {
@@ -124,4 +146,5 @@ test.concurrent('a switch that stops the clients itself waits until every lease 
   target.open = async () => void events.push('opened');
   await run(() => events.push('stopped'));
   expect(events).toEqual(['stopped', 'renewed', 'opened']);
+  expect([...alarms]).toEqual([]);
 });

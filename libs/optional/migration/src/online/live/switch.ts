@@ -8,14 +8,17 @@
  * 2. Synchronize leases, users and compaction, and check that both have the same HashKV.
  * 3. Copy the v2 keys, and start over if the source has changed since step 1.
  * 4. Copy the quotas, and enable client writes on the target.
- * 5. Report writes that the source still receives. No request makes a cluster reject all of them:
- *    the NOSPACE alarm allows deletes, lease revocations, and changes to users and quotas.
+ * 5. Report writes that the source still receives. No alarm rejects changes to users and quotas.
  *    Copy the revoked certificates again. That takes a snapshot, so it is not done while writes pause.
+ *
+ * With `stopsWrites`, the NOSPACE alarm rejects puts from step 1 on. The CORRUPT alarm also rejects deletes
+ * and lease revocations. It is raised only in step 3, because it fails the source's readiness probes, and
+ * keeps a lease that has just expired from being removed.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { escapeBytes, formatCount } from '@conclave/base';
-import { EventType, ImportService, ImportStep, type QuotaLimits } from '@conclave/wire';
+import { AlarmType, EventType, ImportService, ImportStep, type QuotaLimits } from '@conclave/wire';
 import type { MigrationReporter } from '../../progress-reporter.js';
 import type { RemoteCluster } from '../remote-cluster.js';
 import { LeaseKeeper } from './lease-keeper.js';
@@ -32,6 +35,11 @@ const REMIND_MS = 10_000;
 /** How long to look for writes that reach the source after the switch. */
 const LATE_WRITE_WINDOW_MS = 1_000;
 const NAMED_MAX = 10;
+const SOURCE_STOPPED =
+  '--from now rejects changes to keys and leases with "etcdserver: corrupt cluster"; its data is intact, and `alarm disarm` undoes this\n' +
+  "it still accepts changes to users, roles and members, to quotas and revocations, and to etcd's v2 keys; it also serves reads and renews leases, so stop it";
+const SOURCE_WRITABLE =
+  '--from still accepts writes, which do not reach --to; unless this is a rehearsal, stop it';
 
 export interface SwitchOptions {
   readonly source: RemoteCluster;
@@ -62,10 +70,11 @@ export async function switchOver(
   const revoked = copiesRevocations ? await copyRevocations(source, targetCluster, snapshot) : 0;
   if (revoked > 0) report.log(`copied ${formatCount(revoked, 'certificate revocation')}`);
   await v2.prepare();
-  const allowPuts = stopsWrites ? await source.rejectPuts() : null;
+  const allowPuts = stopsWrites ? await source.raiseAlarm(AlarmType.NOSPACE) : null;
+  let allowDeletes: typeof allowPuts = null;
   if (stopsWrites) {
     report.log(
-      'raised the NOSPACE alarm on --from, which now rejects puts but not deletes: stop its clients',
+      'raised the NOSPACE alarm on --from, which now rejects puts; waiting for deletes to stop',
     );
   } else if (stopClients !== undefined) {
     await catchUp(options, signal);
@@ -83,6 +92,7 @@ export async function switchOver(
       const state = await unversionedState(options);
       if (!(await makeEqual(options, keeper, revision, report))) continue;
       await v2.copy();
+      if (stopsWrites) allowDeletes ??= await source.raiseAlarm(AlarmType.CORRUPT);
       if ((await source.revision()) !== revision) continue;
       if ((await changesSince(state, options)).length > 0) continue;
       // Quotas come last, because they could reject replicated writes.
@@ -91,6 +101,7 @@ export async function switchOver(
       mayBeOpen = true;
       await target.open(revision);
       report.log(`switched at revision ${revision}: clients may write to --to`);
+      if (stopClients === undefined) report.log(stopsWrites ? SOURCE_STOPPED : SOURCE_WRITABLE);
       // The keeper still runs, so a deletion is a client's write and not an expiry.
       const errors = await checkLateWrites(options, revision, state);
       if (copiesRevocations) errors.push(...(await copyLateRevocations(options)));
@@ -99,7 +110,7 @@ export async function switchOver(
     }
   } finally {
     keeper.close();
-    if (!mayBeOpen) await allowPuts?.();
+    if (!mayBeOpen) for (const allow of [allowDeletes, allowPuts]) await allow?.();
   }
 }
 
