@@ -28,7 +28,7 @@ import { openFailpoints } from '@conclave/failpoints';
 import { FEED_FLAGS, type FeedOptions, feedOptions } from '@conclave/feed';
 import { attachFeed } from '@conclave/feed/node';
 import { jsonEndpoint, plainEndpoint, socketEndpoint } from '@conclave/http-api';
-import { JOIN_AT_STARTUP, RejoinLoop, attachJoining } from '@conclave/join-node';
+import { RejoinLoop, attachJoining } from '@conclave/join-node';
 import { convertEtcdData, needsConversion } from '@conclave/migration';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
 import {
@@ -109,7 +109,6 @@ export const STARTUP_FEATURES: StartupFeatures = {
   findMembers,
   backups: BACKUPS_AT_STARTUP,
   etcdData: { needsConversion, convert: convertEtcdData },
-  autoJoin: JOIN_AT_STARTUP,
 };
 
 /** Resolves when the member serves clients. */

@@ -94,7 +94,7 @@ export const ACCIDENTS: Mutant[] = [
     what: 'new members bootstrap before the cluster can publish to its recreated token',
     limit: 60,
     draw: draw(['reset-discovery'], { members: 1, bootstrap: 'discovery', backup: 'none' }),
-    file: 'libs/core/server/recovery/src/member/decide-auto-join.ts',
+    file: 'libs/core/server/recovery/src/member/decide-bootstrap.ts',
     find: 'listenedMs < ANNOUNCEMENT_WAIT_MS',
     replace: 'false',
   },

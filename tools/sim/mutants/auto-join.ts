@@ -4,6 +4,7 @@ import type { Mutant } from './mutant.js';
 const JOIN = 'libs/optional/auto-join/admission/src';
 const STARTUP = 'libs/core/server/member/src/startup';
 const DECISION = 'libs/core/server/recovery/src/member/decide-auto-join.ts';
+const BOOTSTRAP = 'libs/core/server/recovery/src/member/decide-bootstrap.ts';
 
 function draw(kinds: string[], autoJoin = {}): object {
   return {
@@ -20,7 +21,7 @@ export const AUTO_JOIN: Mutant[] = [
     what: 'a majority of empty members bootstraps a cluster',
     limit: 20,
     draw: draw(['erase-majority'], { losesQuorum: true }),
-    file: DECISION,
+    file: BOOTSTRAP,
     find: 'if (obstacles.length === 0) return members;',
     replace: `if (members.length > obstacles.length) {
           const all = initial.map((m) => ({ ...m, incarnation: 1n }));
@@ -32,7 +33,7 @@ export const AUTO_JOIN: Mutant[] = [
     what: 'an empty member that responds at the URL of another member counts twice',
     limit: 40,
     draw: draw(['erase-majority'], { losesQuorum: true, misdirectChance: 0.6 }),
-    file: DECISION,
+    file: BOOTSTRAP,
     find: ' || other.memberId !== id',
     replace: '',
   },

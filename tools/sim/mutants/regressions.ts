@@ -71,7 +71,7 @@ export const REGRESSIONS: Mutant[] = [
     id: '408',
     what: 'the clone of a waiting member takes its ID',
     scripts: ['accidents-clone-of-a-waiting-member'],
-    file: 'libs/core/server/recovery/src/member/decide-auto-join.ts',
+    file: 'libs/core/server/recovery/src/member/decide-bootstrap.ts',
     find: 'atUrls.length > 0 ? atUrls : members;',
     replace: 'members;',
   },

@@ -274,7 +274,6 @@ describe('conclave-node --restore-from', () => {
   test.each([
     ['there is no backup at', 1, join(directory, 'typo')],
     ['is encrypted; specify its key with --backup-key-file', 1, original],
-    ['--restore-from requires --auto-join', 2, original],
   ])('fails to start with "%s"', async (message, members, archive) => {
     const failed = TestCluster.start({ members, flags: ['--restore-from', `file://${archive}`] });
     await expect(failed).rejects.toThrow(message);

@@ -2,8 +2,9 @@
  * Bootstrap flags are validated before the data directory is created, and ignored once it has data.
  */
 import { existsSync } from 'node:fs';
+import { logged } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { healthy, until } from '../testing/process.js';
+import { healthy } from '../testing/process.js';
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -52,15 +53,16 @@ test('a host name and its IP address count as the same peer URL', async () => {
   cluster.forget(member);
 });
 
-test('a member that bootstrapped a cluster instead of joining one logs how to join', async () => {
+test('an added member with the flags of a new cluster logs how to join', async () => {
   const member = await cluster.newMember('m4');
   const added = await cluster.etcdctl(['member', 'add', 'm4', '--peer-urls', member.peerUrl]);
   expect(added.code).toBe(0);
   const [first] = cluster.members as [MemberSlot];
   const all = `m1=${first.peerUrl},m4=${member.peerUrl}`;
   cluster.startMember(member, ['--initial-cluster', all, '--initial-cluster-state', 'new']);
-  const text = 'this member was bootstrapped into a different cluster than its peers';
-  await until(text, () => member.process.output.includes(text));
-  expect(member.process.output).toContain('conclavectl recover rejoin');
+  await logged(member, 'start it with --initial-cluster-state existing');
+  await member.process.stop();
+  cluster.startMember(member, ['--initial-cluster', all, '--initial-cluster-state', 'existing']);
+  await healthy(member);
   cluster.forget(member);
 });

@@ -15,12 +15,13 @@ beforeAll(async () => {
     failover: true,
     gateways: 1,
     flags: ['--snapshot-count', '10', '--snapshot-catchup-entries', '5'],
-    async before({ members }) {
-      const [port] = await freePorts(1);
-      [blocked, other] = members as [MemberSlot, MemberSlot];
-      Object.assign(blocked, { listenPeerUrl: `http://127.0.0.1:${port}` });
-    },
   });
+  [blocked, other] = cluster.members as [MemberSlot, MemberSlot];
+  await blocked.process.stop();
+  const [port] = await freePorts(1);
+  Object.assign(blocked, { listenPeerUrl: `http://127.0.0.1:${port}` });
+  cluster.startMember(blocked);
+  await cluster.ready();
 });
 
 afterAll(() => cluster.stop());

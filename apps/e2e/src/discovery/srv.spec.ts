@@ -1,4 +1,5 @@
 /** Bootstraps members from the SRV records of a local DNS server. */
+import { logged } from '../testing/cluster/auto-join.js';
 import { etcdctl } from '../testing/cluster/cluster.js';
 import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/environment.js';
 import { SrvDns } from '../testing/discovery/srv-dns.js';
@@ -18,6 +19,16 @@ describe('DNS discovery', () => {
   });
 
   const place = (name: string): Promise<JoiningMember> => environment.reserve(name);
+
+  it('a member whose name does not resolve may hold the data, so the others wait', async () => {
+    const member = await place('m1');
+    const port = Number(new URL(member.peerUrl).port);
+    const rows = ['localhost', 'gone.invalid'].map((target) => ({ target, port }));
+    dns = await SrvDns.start(new Map([['_etcd-server._tcp.example.test', rows]]));
+    const env = { NODE_OPTIONS: dns.nodeOptions(environment.directory) };
+    environment.restartMember('conclave', member, ['--discovery-srv', 'example.test'], env);
+    await logged(member, `gone.invalid:${port}: it is unreachable`);
+  });
 
   it('three members bootstrap a cluster, and a member without a record is rejected', async () => {
     const members = [await place('m1'), await place('m2'), await place('m3')];

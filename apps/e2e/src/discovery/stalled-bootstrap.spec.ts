@@ -1,7 +1,5 @@
 /** A first start that cannot finish names the missing machine, and its logged advice completes it. */
-import { rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { exhaustiveOnly, sampledEach } from '@conclave/testkit/exhaustive';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { logged } from '../testing/cluster/auto-join.js';
 import { etcdctl } from '../testing/cluster/cluster.js';
 import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/environment.js';
@@ -114,41 +112,26 @@ sampledEach<[string]>(
   await healthy([await environment.startMember('conclave', 'c', flags), a, b]);
 });
 
-exhaustiveOnly(test)('without --auto-join, a late machine replaces the dead member', async () => {
-  const flags = await createToken('v2');
-  await registerAndDie(flags);
-  const b = await register('b', flags, 2);
-  const c = await environment.startMember('conclave', 'c', flags);
-  await healthy([b, c]);
-  const isPublished = async (): Promise<boolean> =>
-    (await httpGet(`${flags[1]}/_config/cluster`)).status === 200;
-  await until('the membership is published', isPublished, WAIT_MS);
-  const a = await environment.startMember('conclave', 'a', flags);
-  await a.process.ended;
-  const command = /`(conclavectl member replace[^`]+)`/.exec(a.process.output)?.[1] ?? '';
-  const replace = startCommand(command, { ETCDCTL_ENDPOINTS: b.clientUrl });
-  await logged({ process: replace }, 'ETCD_INITIAL_CLUSTER_STATE');
-  const printed = [...replace.output.matchAll(/(ETCD_INITIAL_CLUSTER\w*)="(.*)"/g)];
-  environment.restartMember('conclave', a, [], Object.fromEntries(printed.map((m) => m.slice(1))));
-  await healthy(a);
-  expect(await replace.ended).toMatchObject({ code: 0 });
-});
-
-exhaustiveOnly(test)('without --auto-join, a member names a quorum that has died', async () => {
+test('discovery without --auto-join, with a registered machine that has died', async () => {
   const flags = await createToken('v2');
   const dead = await registerAndDie(flags);
-  await (await register('b', flags, 2)).process.stop('SIGKILL');
-  const c = await environment.startMember('conclave', 'c', flags);
-  await logged(c, 'move their data aside, and start them with a new discovery token');
-  expect(c.process.output).toMatch(new RegExp(`not connected to [^\n]*${dead.peerUrl}`));
-  await c.process.stop();
-  rmSync(join(environment.directory, 'c'), { recursive: true });
-  const url = (await httpGet(new URL('/new?size=1', flags[1]).href)).body;
-  environment.restartMember('conclave', c, ['--discovery', url]);
-  await healthy(c);
+  const members = [
+    await register('b', flags, 2),
+    await environment.startMember('conclave', 'c', flags),
+  ];
+  const [b] = members as [JoiningMember];
+  const pattern = new RegExp(
+    `${dead.peerUrl}\\. If the cluster[^\`]* and that [^\`]*\`([^\`]+)\`, and restart`,
+  );
+  await until('advice is logged', () => pattern.test(b.process.output), WAIT_MS);
+  const command = pattern.exec(b.process.output)?.[1] ?? '';
+  for (const member of members) await member.process.stop();
+  await runCommand(command);
+  for (const member of members) environment.restartMember('conclave', member, flags);
+  await healthy([...members, await environment.startMember('conclave', 'd', flags)]);
 });
 
-test('--initial-cluster with --auto-join', async () => {
+test('--initial-cluster', async () => {
   const [dead, ...members] = await Promise.all([
     environment.reserve('a'),
     environment.reserve('b'),
@@ -156,18 +139,18 @@ test('--initial-cluster with --auto-join', async () => {
   ]);
   const cluster = [dead, ...members].map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
   for (const member of members) {
-    environment.restartMember('conclave', member, ['--auto-join', '--initial-cluster', cluster]);
+    environment.restartMember('conclave', member, ['--initial-cluster', cluster]);
   }
   // Until the other member listens, it is reported too.
   const pattern = new RegExp(
-    `${dead.peerUrl}\\. If this is a new cluster and that [^\`]*\`([^\`]+)`,
+    `${dead.peerUrl}\\. If the cluster has run[^\`]* never run, and that [^\`]*\`([^\`]+)`,
   );
   const [b] = members;
   await until('advice is logged', () => pattern.test(b.process.output), WAIT_MS);
   const flags = pattern.exec(b.process.output)?.[1]?.split(' ') ?? [];
   for (const member of members) {
     await member.process.stop();
-    environment.restartMember('conclave', member, ['--auto-join', ...flags]);
+    environment.restartMember('conclave', member, flags);
   }
   await healthy(members);
 });

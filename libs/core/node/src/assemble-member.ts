@@ -2,7 +2,7 @@
 import { createHash, randomBytes, randomInt } from 'node:crypto';
 import { Random, requestTimeoutMs, type PollLoop } from '@conclave/base';
 import { ClientEndpoints, versionsJson } from '@conclave/client-endpoints';
-import { Member, type MemberPorts, memberOptions } from '@conclave/member';
+import { Member, type MemberPorts, attachPresence, memberOptions } from '@conclave/member';
 import { SharedBeats, persistAddresses } from '@conclave/peer-links';
 import {
   ETCD_VERSION,
@@ -24,6 +24,7 @@ import { LostAddressCheck } from './monitoring/lost-address-check.js';
 import { PeerUrlCheck } from './monitoring/peer-url-check.js';
 import type { NodeContext } from './node-context.js';
 import { nodeView } from './monitoring/node-view.js';
+import { joinHttp, joinTransport } from './peers/join-http.js';
 import { fetchCluster, fetchHashes, peerHttp, queryPeer } from './peers/peer-http.js';
 import { LinkNetwork } from './peers/peer-network.js';
 import { recoveryPage, recoveryStatus } from './monitoring/recovery-page.js';
@@ -93,7 +94,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
     return probe.exposition(prefixes);
   };
   const node = { ...context, member, network, proof, view, exposition };
-  const attachments = features.attach(node);
+  const attachments = [...features.attach(node), ...presenceOf(node)];
   const upkeep = new DirectoryUpkeep(context, () => member.replica.engine);
   const periodic = {
     nextPollMs: (wake: () => void) => member.nextPollMs(wake),
@@ -112,6 +113,24 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
   };
   const pulse = heartbeat(periodic, config.heartbeatMs, { clock, probe });
   return { ...node, heartbeat: pulse, upkeep, addressCheck, attachments, observeCalls };
+}
+
+/** Automatic joining includes this. */
+function presenceOf({
+  config,
+  member,
+  opened,
+  peerTls,
+  addresses,
+}: AssembledNode): NodeAttachment[] {
+  if (config.autoJoin !== null) return [];
+  const transport = joinTransport(peerTls, addresses);
+  const handle = attachPresence(member, {
+    token: config.joinToken,
+    transport,
+    store: opened.home.joinFile,
+  });
+  return [{ peerRoutes: (next) => joinHttp(config, addresses, handle, next) }];
 }
 
 /** The ports that do not refer back to the member. */

@@ -15,13 +15,13 @@ export {
   readNodeSettings,
   usage,
 } from './config/load-config.js';
-export { readBody, requestPeer, unexpectedResponseText } from './peers/peer-request.js';
+export { joinHttp, joinTransport } from './peers/join-http.js';
 export {
   type Bootstrap,
   type InitialMember,
   type RestoreConfig,
   type V3Discovery,
-  hasTlsListener,
+  isLoopbackUrl,
   parseInitialCluster,
 } from './config/bootstrap-config.js';
 export { ConclaveNode } from './node.js';

@@ -8,8 +8,6 @@ import type { Member } from '@conclave/member';
 import type {
   BackupFacts,
   ConfiguredMembers,
-  JoinHandler,
-  JoinTransport,
   KnownPeer,
   MemberIdentity,
   Observations,
@@ -61,11 +59,6 @@ export interface StartupFeatures {
   readonly etcdData: {
     needsConversion(config: Pick<NodeConfig, 'dataDir' | 'walDir'>): Promise<boolean>;
     convert(config: NodeConfig, probe: Probe): Promise<void>;
-  };
-  /** Used only with `--auto-join`. */
-  readonly autoJoin: {
-    transport(context: StartContext): JoinTransport;
-    routes(context: StartContext, handle: JoinHandler, next: Http1Handler): Http1Handler;
   };
 }
 

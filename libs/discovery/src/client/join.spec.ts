@@ -120,10 +120,10 @@ test('reuses the registration that it made with another spelling of the URL', as
   expect(token.members.map(({ id }) => id)).toEqual(['f', '2', '3']);
 });
 
-test('rejects its own earlier registration once the cluster is complete', async () => {
+test('accepts its own earlier registration until a cluster has published to the token', async () => {
   const token = new FakeToken();
   token.members.push(SELF, B, C);
-  await expect(join(token)).rejects.toThrow('discovery: found duplicate id');
+  expect(await join(token)).toContain('a=http://a:1');
 });
 
 test('accepts a retried registration after a lost response, even as the last member', async () => {

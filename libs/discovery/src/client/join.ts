@@ -209,22 +209,13 @@ function rejectAsBootstrapped({ members, publication }: TokenState, self: Joinin
   throw new DiscoveryError(known.some(({ id }) => id === self.id) ? 'duplicate-id' : 'full');
 }
 
-/**
- * An identical existing registration is accepted if a retry may have created it, or if the cluster
- * is still incomplete, as after a restart. Otherwise the cluster may already have been
- * bootstrapped, and a member that has lost its data must not bootstrap it again.
- */
+/** An identical registration is from a retry or a restart. The members check that none has data. */
 async function register(client: TokenClient, self: JoiningMember, ports: JoinPorts): Promise<void> {
-  let attempts = 0;
-  const outcome = await retry(ports, 'register', () => {
-    attempts++;
-    return client.register(self.id, self.value);
-  });
+  const outcome = await retry(ports, 'register', () => client.register(self.id, self.value));
   if (outcome === 'registered') return;
-  const { size, members } = await retry(ports, 'read the token', () => client.read());
-  const existing = members.find((m) => m.id === self.id);
-  const isOurs = existing?.value === self.value && (attempts > 1 || members.length < size);
-  if (!isOurs) throw new DiscoveryError('duplicate-id');
+  const { members } = await retry(ports, 'read the token', () => client.read());
+  if (members.find(({ id }) => id === self.id)?.value !== self.value)
+    throw new DiscoveryError('duplicate-id');
 }
 
 /** Registrations from which no cluster can form until one of them is deleted. */

@@ -5,7 +5,6 @@ import type { Replica } from '@conclave/replica';
 import { clusterId } from '@conclave/storage';
 import { MembershipPublisher, combinedStatus } from '../client/membership-publisher.js';
 import type { ClusterMembership } from '../published-cluster.js';
-import { watchFirstQuorum } from './first-quorum.js';
 import { type TokenBootstrap, servicesOf, tokenClient, usesToken } from './token-access.js';
 
 const READ_TIMEOUT_MS = 5_000;
@@ -17,11 +16,9 @@ export function attachDiscovery({
   telemetry,
 }: AssembledNode): NodeAttachment {
   const { bootstrap } = config;
-  const stopWatching = watchFirstQuorum(replica, bootstrap, telemetry);
   let publishers: readonly MembershipPublisher[] = [];
   return {
     serving() {
-      stopWatching();
       if (!usesToken(bootstrap)) return;
       publishers = servicesOf(bootstrap).map((one) => startPublisher(one, replica, telemetry));
       replica.onLeaderChange(() => publishers.forEach((one) => one.leaderChanged()));
@@ -40,7 +37,6 @@ export function attachDiscovery({
       );
     },
     beginShutdown() {
-      stopWatching();
       for (const publisher of publishers) publisher.close();
     },
   };

@@ -10,12 +10,13 @@ import {
   type InitialMember,
   type MemberSource,
   type NodeConfig,
+  isLoopbackUrl,
   parseInitialCluster,
 } from '@conclave/node';
 import { SYSTEM_CLOCK } from '@conclave/process';
 import type { ConfiguredMember, ConfiguredMembers } from '@conclave/recovery';
 import { resolveSrv } from '@conclave/sockets';
-import { memberId } from '@conclave/storage';
+import { holdsMember, memberId } from '@conclave/storage';
 import {
   DiscoveryError,
   type TokenClient,
@@ -49,34 +50,45 @@ const DNS: SrvPorts = {
   lookup: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
 };
 
-/** Without `--auto-join`, discovery waits for all members, as in etcd. */
+/** Without `--auto-join`, discovery waits for all members, and is then not repeated, as in etcd. */
 export function findMembers(
   config: NodeConfig,
   bootstrap: DynamicBootstrap,
   probe: Probe,
   isDryRun: boolean,
 ): MemberSource {
+  if (usesToken(bootstrap)) checkReachable(config);
   if (config.autoJoin || isDryRun) return joinCandidates(config, bootstrap, probe, isDryRun);
-  const resolve = async () => ({
-    members: await discoverInitialMembers(config, probe),
-    isComplete: true,
-  });
+  let found: ConfiguredMembers | null = null;
+  const resolve = async (): Promise<ConfiguredMembers> =>
+    found?.isComplete ? found : (found = await discoverInitialMembers(config, bootstrap, probe));
   return { resolve, close() {} };
 }
 
-/**
- * Returns the initial members. Like etcd, it waits indefinitely while the discovery service is
- * unavailable or some members have not registered.
- */
+/** A registration at which the member does not listen would use up a place in the token. */
+function checkReachable({ advertisePeerURLs, listenPeerURLs, dataDir }: NodeConfig): void {
+  const listensLocally = listenPeerURLs.some(
+    (url) => isLoopbackUrl(url) || /\/\/(0\.0\.0\.0|\[::\]|):/.test(url),
+  );
+  if (listensLocally || !advertisePeerURLs.every(isLoopbackUrl) || holdsMember(dataDir)) return;
+  throw new Error(
+    `this member would register the loopback URL ${advertisePeerURLs.join()} with discovery, but listens on ` +
+      `${listenPeerURLs.join()}; set --initial-advertise-peer-urls to a URL that the other members can reach`,
+  );
+}
+
+/** Like etcd, it waits while the discovery service is unavailable or some members have not registered. */
 async function discoverInitialMembers(
   config: NodeConfig,
+  bootstrap: DynamicBootstrap,
   probe: Probe,
-): Promise<readonly ConfiguredMember[]> {
-  const { bootstrap } = config;
+): Promise<ConfiguredMembers> {
   if (bootstrap.type === 'srv') return discoverBySrv(config, bootstrap, probe);
   // A token is only for a new cluster. A joining member can still find the cluster through DNS.
-  if (!usesToken(bootstrap) || config.initialClusterState !== 'new') return config.initialCluster;
-  return discoverByToken(config, bootstrap, probe);
+  if (config.initialClusterState !== 'new')
+    return { members: config.initialCluster, isComplete: true };
+  const members = await discoverByToken(config, bootstrap, probe);
+  return { members, isComplete: true, source: 'token' };
 }
 
 /**
@@ -252,8 +264,10 @@ async function discoverBySrv(
   config: NodeConfig,
   name: SrvName,
   probe: Probe,
-): Promise<readonly InitialMember[]> {
-  const { cluster, errors } = await srvCluster(srvQuery(config, name), DNS);
+): Promise<ConfiguredMembers> {
+  const isNew = config.initialClusterState === 'new';
+  const query = { ...srvQuery(config, name), includeUnresolved: isNew };
+  const { cluster, errors, isComplete } = await srvCluster(query, DNS);
   if (errors.length > 0) {
     probe.log('warn', 'failed to resolve during SRV discovery', { error: errors.join('; ') });
   }
@@ -266,7 +280,7 @@ async function discoverBySrv(
     throw new Error(`error setting up initial cluster: ${text}`);
   }
   probe.log('info', 'got bootstrap from DNS', { 'initial-cluster': cluster });
-  return members;
+  return { members, isComplete: isComplete || !isNew, source: 'dns' };
 }
 
 function parseDiscoveredCluster(text: string): InitialMember[] {

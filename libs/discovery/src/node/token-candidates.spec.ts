@@ -84,3 +84,9 @@ test('the command for v3 discovery has the TLS flags and the user, but no passwo
     "conclavectl del '/_etcd/registry/my token/members/a1' --endpoints https://d:1,https://e:1 --cacert /ca.crt --user root",
   );
 });
+
+test('only a registered loopback URL leads to advice about the advertised URL', () => {
+  const adviceFor = (value: string) => candidates({ members: [{ ...A, value }] }).obstacle?.advice;
+  expect(adviceFor('a=http://localhost:2380')).toContain('set --initial-advertise-peer-urls');
+  expect(adviceFor('a=http://localhost.example:2380')).not.toContain('loopback');
+});

@@ -6,6 +6,7 @@
  * registered IDs are exactly those.
  */
 import { hexId } from '@conclave/base';
+import { isLoopbackUrl } from '@conclave/node';
 import type { ConfiguredMember, ConfiguredMembers } from '@conclave/recovery';
 import { clusterId, memberId } from '@conclave/storage';
 import { type Registration, type TokenState, findConflicts } from '../client/join.js';
@@ -94,9 +95,15 @@ function vacanciesIn({ size }: TokenState, members: readonly Registered[]): Obst
   const start = `start ${missing} more ${missing === 1 ? 'member' : 'members'} with this token, or restart all members with a token of a smaller size`;
   const count = `${members.length} of ${size} members have registered`;
   if (members.length === 0) return { reason: count, advice: start };
+  // Machines that all advertise the default URL count as one member.
+  const local = members.filter(({ peerURLs }) => peerURLs.every(isLoopbackUrl));
+  const ifRemote =
+    local.length === 0
+      ? ''
+      : `. Other machines cannot reach a loopback URL: if the members are on several, stop them, ${deletions(local)}, and set --initial-advertise-peer-urls on each`;
   return {
     reason: `${count} (${listOf(members)})`,
-    advice: `${start}. If a registered machine is permanently lost, first ${deletions(members)}`,
+    advice: `${start}. If a registered machine is permanently lost, first ${deletions(members)}${ifRemote}`,
   };
 }
 

@@ -18,6 +18,8 @@ export const START_FLAGS: Omit<StartFlags, keyof BootstrapFlags> = {
   dataDir: 'memory',
   onlyJoins: false,
   tokenKind: 'default',
+  joinToken: '',
+  isOnLoopback: false,
   autoJoin: null,
   force: false,
   revisionGap: 'on',

@@ -185,8 +185,6 @@ export function checkLocalName(
 }
 
 export interface AutoJoinConfig {
-  /** Members with different tokens do not join each other. Empty with a discovery token. */
-  readonly token: string;
   readonly rejoinsAfterRemoval: boolean;
   /** 0 if a member is replaced only by one of the same name. */
   readonly replaceDeadMs: number;
@@ -210,13 +208,17 @@ export function readAutoJoin(read: NodeFlags, errors: string[]): AutoJoinConfig 
         'authorizes membership changes',
     );
   }
+  return { rejoinsAfterRemoval, replaceDeadMs, growTo: read.number('grow-to') };
+}
+
+export function readJoinToken(read: NodeFlags): string {
   const usesDiscovery = read.text('discovery') !== '' || read.text('discovery-token') !== '';
-  return {
-    token: usesDiscovery ? '' : read.text('initial-cluster-token'),
-    rejoinsAfterRemoval,
-    replaceDeadMs,
-    growTo: read.number('grow-to'),
-  };
+  return usesDiscovery ? '' : read.text('initial-cluster-token');
+}
+
+/** Whether only this host can reach the URL. */
+export function isLoopbackUrl(url: string): boolean {
+  return /^(unixs?:|https?:\/\/(localhost|127(\.\d+){3}|\[::1\])(:|\/|$))/i.test(url);
 }
 
 export function hasTlsListener(urls: readonly string[]): boolean {

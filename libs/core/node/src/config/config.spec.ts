@@ -66,7 +66,7 @@ describe('--auto-join', () => {
   test('lets a new member list only the existing ones', () => {
     const args = ['--name=new', '--initial-cluster=old=http://old:2380'];
     expect(loadError(args)[1]).toContain("couldn't find local name");
-    expect(config([...args, '--auto-join']).autoJoin).toMatchObject({ token: 'etcd-cluster' });
+    expect(config([...args, '--auto-join'])).toMatchObject({ joinToken: 'etcd-cluster' });
   });
 
   test.each([

@@ -33,6 +33,7 @@ import {
   checkLocalName,
   parseInitialCluster,
   readAutoJoin,
+  readJoinToken,
   readBootstrap,
   readRestoreConfig,
 } from './bootstrap-config.js';
@@ -97,6 +98,8 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly bootstrap: Bootstrap;
   /** Null without `--auto-join`. */
   readonly autoJoin: AutoJoinConfig | null;
+  /** Members with different tokens do not join each other. Empty with a discovery token. */
+  readonly joinToken: string;
   /** Remove all other members from the cluster at this start. */
   readonly forceNewCluster: boolean;
   /** Applies to `--force-new-cluster` and `--restore-from`. */
@@ -197,6 +200,7 @@ export function buildConfig(given: Settings, problems: ConfigProblems): NodeConf
     initialClusterToken: discoveryToken(bootstrap) ?? read.text('initial-cluster-token'),
     bootstrap,
     autoJoin: readAutoJoin(read, errors),
+    joinToken: readJoinToken(read),
     forceNewCluster: read.bool('force-new-cluster'),
     revisionGap: readRevisionGap(read.text('revision-gap'), errors),
     dryRun: read.bool('dry-run'),

@@ -11,9 +11,11 @@ import { BcryptPasswords } from '../auth/passwords.js';
 import { previewRootPassword } from '../auth/root-password-record.js';
 import { readRootPassword } from '../auth/root-user.js';
 import { acceptsOwnProof, enablesAuth } from '../auth/server-proof.js';
+import { isLoopbackUrl } from '../config/bootstrap-config.js';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
 import type { NodeConfig } from '../config/node-config.js';
 import type { StartContext } from '../start-context.js';
+import { joinTransport } from '../peers/join-http.js';
 import { queryPeer } from '../peers/peer-http.js';
 import { DataDirectory } from './data-directory.js';
 import { findByPeerUrls } from './peer-url-match.js';
@@ -88,10 +90,10 @@ async function withStartup<T>(
     disk,
     listen: (done) =>
       settle(
-        serveWhileWaiting(context, features, startup).then((stop) => void (stopWaiting = stop)),
+        serveWhileWaiting(context, startup).then((stop) => void (stopWaiting = stop)),
         done,
       ),
-    transport: features.autoJoin.transport(context),
+    transport: joinTransport(peerTls, context.addresses),
     queryPeer: (url, timeoutMs, done) => settle(queryPeer(url, timeoutMs, peerTls), done),
     resolve: (done) => settle(source.resolve(), done),
     findSelf: (members, done) => settle(findByPeerUrls(config.advertisePeerURLs, members), done),
@@ -133,6 +135,8 @@ function startFlags({ config }: StartContext, { backups }: StartupFeatures): Sta
     name,
     advertisePeerURLs,
     initialCluster,
+    joinToken: config.joinToken,
+    isOnLoopback: advertisePeerURLs.every(isLoopbackUrl),
     autoJoin,
     skipEntry,
     backupUrl,

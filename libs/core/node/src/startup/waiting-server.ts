@@ -7,13 +7,12 @@ import type { Telemetry } from '@conclave/telemetry';
 import type { NodeConfig } from '../config/node-config.js';
 import { recoveryPage } from '../monitoring/recovery-page.js';
 import type { StartContext } from '../start-context.js';
+import { joinHttp } from '../peers/join-http.js';
 import { PeerServer } from '../peers/peer-server.js';
-import type { StartupFeatures } from '../node-features.js';
 
-/** Serves the plan, automatic joining and the health probes. Resolves to a function that stops that. */
+/** Serves the plan, `/join` and the health probes. Resolves to a function that stops that. */
 export async function serveWhileWaiting(
   context: StartContext,
-  features: StartupFeatures,
   startup: Startup,
 ): Promise<() => void> {
   const { config, telemetry } = context;
@@ -23,9 +22,7 @@ export async function serveWhileWaiting(
     request.resume();
     sendBody(response, 503, PLAIN_TEXT, 'this member is waiting to join a cluster\n');
   };
-  const handler = config.autoJoin
-    ? features.autoJoin.routes(context, startup.handle.bind(startup), routes)
-    : routes;
+  const handler = joinHttp(config, context.addresses, startup.handle.bind(startup), routes);
   const peers = new PeerServer(context, { handler }, () => {
     const { status, configured } = startup;
     return [...configured, ...(status.type === 'member' ? status.members : [])];

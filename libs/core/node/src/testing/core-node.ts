@@ -22,7 +22,6 @@ const NO_FEATURES: NodeFeatures = {
       restore: unused,
     },
     etcdData: { needsConversion: async () => false, convert: unused },
-    autoJoin: { transport: () => ({ send: unused }), routes: unused },
   },
   prepare: () => ({ observeCalls: (handler) => handler, attach: () => [] }),
 };

@@ -32,6 +32,7 @@ export {
 } from './startup/open-member.js';
 export type { PeerNetwork, PeerNetworkEvents } from './peers/peers.js';
 export { createBackups } from './snapshots/backup-service.js';
+export { Presence, type PresenceHostPorts, attachPresence } from './join/presence.js';
 export { WaitLog } from './join/wait-log.js';
 export { acknowledgedIn, readAcknowledged } from './peers/watermark-store.js';
 export type { VerifyData } from './damage-monitor.js';

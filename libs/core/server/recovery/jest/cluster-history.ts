@@ -122,6 +122,12 @@ export class ClusterHistory {
     perform();
   }
 
+  /** Restarts `host` without its disk. */
+  loseDisk(host: Host): void {
+    this.steps.push(`lose the disk (${host.name})`);
+    this.#start(host, null);
+  }
+
   /** Forces `host` while the other members keep running. */
   forceBeside(host: Host): void {
     this.steps.push(`force beside the others (${host.name})`);

@@ -16,6 +16,7 @@ import {
   lastEntry,
 } from '../jest/cluster-history.js';
 import { HistoryGateway, TICK_MS } from '../jest/history-gateway.js';
+import { type Site, startEmptyHosts } from '../jest/history-start.js';
 import {
   archiveCopyOf,
   contentsOf,
@@ -232,6 +233,41 @@ function findBrokenStep(history: ClusterHistory): string | undefined {
   return undefined;
 }
 
+/** A stopped member that the flags omit, and a missing backup without `--restore-from`, leave no trace. */
+const findEmptyStart: Property = (history, random) => {
+  const { hosts, initial } = history;
+  for (let step = random.below(STEPS); step > 0; step--) {
+    history.step();
+    history.tick();
+  }
+  for (const host of hosts) {
+    if (random.chance(0.7)) history.loseDisk(host);
+    if (random.chance(0.2)) history.step(['crash'], host);
+  }
+  const site: Site = {
+    hasAutoJoin: random.chance(0.5),
+    backup: random.pick(['none', 'backup-url', 'restore-from', 'missing']),
+    isMarkedNew: history.backup === null && random.chance(0.5),
+    isPublished: random.chance(0.2),
+  };
+  const listsInitial = ({ disk }: HostWithData): boolean =>
+    initial.some(({ url }) => lastEntry(disk).members.some((one) => one.peerURLs.includes(url)));
+  const traces = Object.entries({
+    'a disk': initial.some(({ disk }) => disk !== null),
+    'a running member': history.running.some(listsInitial),
+    'a backup': history.backup !== null && site.backup !== 'none',
+    'a discovery record': site.isPublished,
+  }).flatMap(([name, survives]) => (survives ? name : []));
+  const isEmpty = startEmptyHosts(history, site).some(({ type }) => type === 'bootstrap');
+  if (isEmpty && traces.length > 0)
+    return `${JSON.stringify(site)} starts empty beside ${traces.join(' and ')}`;
+  const isFirstStart =
+    traces.length === 0 &&
+    initial.every(({ process }) => process !== 0) &&
+    (site.isMarkedNew || site.backup === 'none' || site.backup === 'backup-url');
+  return isFirstStart && !isEmpty ? `${JSON.stringify(site)} creates no cluster` : undefined;
+};
+
 /** Reports whether the cluster of `leader` continues `served`, with its members at their addresses. */
 function continues({ running }: ClusterHistory, leader: HostWithData, served: Disk): boolean {
   const group = running.filter((host) => host.leader === leader);
@@ -396,6 +432,9 @@ test('the member, the command and the gateway find the true relation, or report 
 
 test('a prepared step is carried out if nothing has changed, and states its loss', () =>
   check(afterEachStep(findBrokenStep)));
+
+test('hosts without disks start an empty store exactly if nothing of the cluster survives', () =>
+  check(findEmptyStart));
 
 test('a gateway that has begun to serve the only cluster keeps serving it', () =>
   check(findAbandonedCluster));

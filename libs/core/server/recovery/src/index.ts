@@ -23,6 +23,7 @@ export {
   decodeJoinRequest,
   decodeJoinResponse,
   describeReply,
+  statusesOf,
   wait,
 } from './formats/join-messages.js';
 export {
@@ -57,13 +58,13 @@ export {
 } from './formats/recovery-status.js';
 export type { BackupFacts } from './member/backup-facts.js';
 export { type Contents, readContents } from './member/contents.js';
+export { findLeader } from './member/decide-auto-join.js';
 export {
+  awaitsAnnouncements,
   consent,
-  findLeader,
   flagsDigest,
-  statusesOf,
   storedDecision,
-} from './member/decide-auto-join.js';
+} from './member/decide-bootstrap.js';
 export { runningCluster } from './member/decide-first-start.js';
 export {
   FORCE_RECORD,

@@ -75,7 +75,7 @@ test('the leader itself refuses to replace a connected member', () => {
   } as const;
   const respond = jest.fn();
   const request = { ...base, name: `m${follower()}`, peerURLs: ['http://host:9'] };
-  cluster.leader.autoJoin?.handle(request, respond);
+  cluster.leader.handle?.(request, respond);
   cluster.advance(200);
   expect(respond).toHaveBeenCalledWith({ type: 'wait', reason: expect.stringMatching(/running/) });
 });
@@ -274,7 +274,7 @@ describe('with --replace-dead-after', () => {
 test('nothing changes while a member runs without the flag', () => {
   const number = follower();
   cluster.crash(number);
-  cluster.start(number, { hasFlag: false });
+  cluster.start(number, { autoJoin: null });
   cluster.untilVoting(number);
   const host = cluster.start(4);
   cluster.advance(8_000);

@@ -1,24 +1,18 @@
 /**
  * What a running member does for automatic joining (ADR 20): it responds to members without data,
- * announces the cluster to disconnected peers, requests its own promotion, and stops using its data
+ * requests its own promotion, and stops using its data
  * if a CORRUPT alarm names it.
  */
 import { hexId, quorumOf } from '@conclave/base';
-import { type Member, WaitLog } from '@conclave/member';
+import { type Member, Presence, type PresenceHostPorts, WaitLog } from '@conclave/member';
 import {
   CHANGE_TIMEOUT_MS,
-  type JoinRecord,
   type JoinRequest,
   type JoinResponse,
-  type JoinStore,
-  type JoinTransport,
   type MemberStatus,
-  STATUS_TIMEOUT_MS,
   checkToken,
   describeReply,
   isPermanentLearner,
-  readJoinRecord,
-  writeJoinRecord,
 } from '@conclave/recovery';
 import type { Replica } from '@conclave/replica';
 import { AlarmType } from '@conclave/wire';
@@ -26,14 +20,9 @@ import { Admission, type AdmissionPorts } from './admission.js';
 
 const WAITING = 'waiting for promotion';
 const POLL_MS = 250;
-const ANNOUNCE_MS = 1_000;
 
 /** The ports that the host of a member provides. */
-export interface AutoJoinHostPorts {
-  /** See `JoinRequest`. */
-  readonly token: string;
-  readonly transport: JoinTransport;
-  readonly store: JoinStore;
+export interface AutoJoinHostPorts extends PresenceHostPorts {
   /** See `AdmissionPorts`. */
   readonly replaceDeadMs?: number | undefined;
 }
@@ -48,12 +37,9 @@ export interface AutoJoinPorts extends AutoJoinHostPorts, AdmissionPorts {
 export class AutoJoin {
   readonly #ports: AutoJoinPorts;
   readonly #admission: Admission;
-  readonly #record: JoinRecord | null;
+  readonly #presence: Presence;
   readonly #log: WaitLog;
-  /** The members to which an announcement is in flight. */
-  readonly #announcing = new Set<bigint>();
   #pollMs = 0;
-  #announceMs = 0;
   #isPromoting = false;
   #wasLearner = false;
   #isCorrupt = false;
@@ -61,11 +47,7 @@ export class AutoJoin {
   constructor(ports: AutoJoinPorts) {
     this.#ports = ports;
     this.#admission = new Admission(ports);
-    this.#record = readJoinRecord(ports.store);
-    // If the other files were lost from now on, this incarnation would have forgotten its votes.
-    if (this.#record !== null && this.#record.incarnation !== 0n) {
-      writeJoinRecord(ports.store, { ...this.#record, incarnation: 0n });
-    }
+    this.#presence = new Presence(ports);
     this.#log = new WaitLog(ports.replica.clock, ports.probe);
   }
 
@@ -82,7 +64,7 @@ export class AutoJoin {
     if (nowMs < this.#pollMs) return;
     this.#pollMs = nowMs + POLL_MS;
     this.#admission.poll(nowMs);
-    this.#announce(nowMs);
+    this.#presence.poll(nowMs);
     // Until then, the state is historical.
     if (!this.#ports.replica.published) return;
     this.#requestPromotion();
@@ -102,30 +84,17 @@ export class AutoJoin {
     const incarnations = replica.machine.members
       .map(({ id, incarnation }) => this.#ports.incarnationOf(id) ?? incarnation)
       .filter((incarnation) => incarnation !== 0n);
-    const { decision = null, createdWith } = this.#record ?? {};
+    const { decision = null, createdWith } = this.#presence.record ?? {};
     const status = { clusterId, memberId, term, isLeader, members, incarnations };
     const awaitsStandby = replica.machine.missingStandbys > 0;
     return { type: 'member', ...status, decision, createdWith, awaitsStandby };
   }
 
-  /** A wiped peer may not have this member in its configuration. */
-  #announce(nowMs: number): void {
-    if (nowMs < this.#announceMs) return;
-    this.#announceMs = nowMs + ANNOUNCE_MS;
-    const { replica, transport, token, peerURLs } = this.#ports;
-    for (const { id, peerURLs: urls } of replica.machine.members) {
-      if (replica.isConnected(id) || this.#announcing.has(id)) continue;
-      this.#announcing.add(id);
-      transport.send(urls, { type: 'announce', token, peerURLs }, STATUS_TIMEOUT_MS, () => {
-        this.#announcing.delete(id);
-      });
-    }
-  }
-
   #requestPromotion(): void {
     const { replica, transport, token, peerURLs, probe } = this.#ports;
     const { clusterId, memberId, isLearner, leaderId } = replica;
-    if (this.#record?.promotes !== true) return;
+    const { record } = this.#presence;
+    if (record?.promotes !== true) return;
     if (this.#wasLearner && !isLearner && !replica.machine.isRemoved(memberId)) {
       probe.log('info', 'promoted to a voting member', { 'local-member-id': hexId(memberId) });
     }
@@ -134,7 +103,7 @@ export class AutoJoin {
     const leader = replica.machine.members.find(({ id }) => id === leaderId);
     if (leader === undefined) return this.#log.report(WAITING, 'the cluster has no leader');
     this.#isPromoting = true;
-    const { isSuccessor } = this.#record;
+    const { isSuccessor } = record;
     const request = { type: 'promote', token, peerURLs, clusterId, memberId, isSuccessor } as const;
     transport.send(leader.peerURLs, request, CHANGE_TIMEOUT_MS, (reply) => {
       this.#isPromoting = false;

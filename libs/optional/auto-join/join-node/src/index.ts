@@ -1,3 +1,3 @@
 /** Attaches automatic joining to a member's process. See README.md. */
-export { JOIN_AT_STARTUP, attachJoining } from './join-feature.js';
+export { attachJoining } from './join-feature.js';
 export { RejoinLoop } from './rejoin-loop.js';

@@ -3,24 +3,19 @@ import { attachAutoJoin } from '@conclave/admission';
 import {
   type AssembledNode,
   type NodeAttachment,
-  type StartupFeatures,
   acceptsOwnProof,
+  joinHttp,
+  joinTransport,
 } from '@conclave/node';
 import type { JoinRequest } from '@conclave/recovery';
-import { joinHttp, joinTransport } from './join-http.js';
-
-export const JOIN_AT_STARTUP: StartupFeatures['autoJoin'] = {
-  transport: ({ peerTls, addresses }) => joinTransport(peerTls, addresses),
-  routes: ({ config, addresses }, handle, next) => joinHttp(config, addresses, handle, next),
-};
 
 export function attachJoining(node: AssembledNode): NodeAttachment {
   const { config, member, opened } = node;
   if (config.autoJoin === null) return {};
-  const transport = JOIN_AT_STARTUP.transport(node);
   const autoJoin = attachAutoJoin(member, {
     ...config.autoJoin,
-    transport,
+    token: config.joinToken,
+    transport: joinTransport(node.peerTls, node.addresses),
     store: opened.home.joinFile,
   });
   const handle = autoJoin.handle.bind(autoJoin);

@@ -73,7 +73,7 @@ export const MEMBER = defineFlags([
     'string',
     '',
     'Location of a continuous backup whose latest point a new cluster starts from. Ignored once ' +
-      'the member has data or the cluster exists. Several members also need --auto-join. ' +
+      'the member has data or the cluster exists. ' +
       'Without a backup there, a new cluster starts only after `conclavectl backup init`.',
   ],
   [

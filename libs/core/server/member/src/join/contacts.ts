@@ -1,5 +1,5 @@
 /**
- * The peers that a member with `--auto-join` queries, and which of their clusters its configuration
+ * The peers that a member without data queries, and which of their clusters its configuration
  * names (ADR 20). Reaching a cluster proves nothing, because addresses are reused. Neither does the
  * cluster token, which many clusters leave at its default.
  */

@@ -68,6 +68,12 @@ function start(
         joinRecord,
         open: (bootstrap, done) => openMemoryMember(home, bootstrap, {}, ports, done),
       }),
+      transport: {
+        send: ([url = ''], _request, _ms, done) => {
+          const ids = { clusterId: 1n, memberId: BigInt(url.slice(-1)), incarnation: 1n };
+          clock.after(1, () => done({ type: 'empty', ...ids, restores: false }));
+        },
+      },
       resolve: (done) => done({ members: THREE, isComplete: true }),
       queryPeer: (url, _ms, done) =>
         done(

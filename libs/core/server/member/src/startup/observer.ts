@@ -16,6 +16,7 @@ import {
   type StartFacts,
   type StartFlags,
   type Unknown,
+  awaitsAnnouncements,
   decodeRecoveryRequest,
   isUnknown,
   readContents,
@@ -283,9 +284,11 @@ export class Observer {
     }
     const listed = configured && !isUnknown(configured) ? configured.members : initialCluster;
     let urls = listed.flatMap((member) => (member.name === name ? [] : member.peerURLs));
-    // An automatic join may have found a leader that the configuration does not list.
-    for (const { peerURLs, reply } of this.#known.contacts ?? [])
-      if (reply.type === 'member' && reply.isLeader) urls = [...new Set([...urls, ...peerURLs])];
+    // The contacts may include running members that the configuration does not list.
+    for (const { peerURLs, reply } of this.#known.contacts ?? []) {
+      if (reply.type === 'unsupported' || (reply.type === 'member' && reply.isLeader))
+        urls = [...new Set([...urls, ...peerURLs])];
+    }
     // Behind proxies that hold connections, new members would wait for each other's timeouts.
     if (data.type === 'member' || (urls.length > 0 && !this.flags.onlyJoins)) yield* this.listen();
     if (data.type !== 'member') return yield* this.#query(urls, PEER_TIMEOUT_MS);
@@ -334,19 +337,15 @@ export class Observer {
 
   /** Repeats a round whose replies may be older than a decision that this member has confirmed since. */
   *#queryContacts(confirms: boolean): Steps<ContactReply[] | undefined> {
-    const { autoJoin, advertisePeerURLs } = this.flags;
-    const request = {
-      type: 'status',
-      token: autoJoin?.token ?? '',
-      peerURLs: advertisePeerURLs,
-      confirms,
-    } as const;
+    const { joinToken: token, advertisePeerURLs: peerURLs } = this.flags;
+    if (this.contacts.all.length > 0 || awaitsAnnouncements(this.flags)) yield* this.listen();
+    const request = { type: 'status', token, peerURLs, confirms } as const;
     const { confirmations } = this;
     const replies = yield* parallel<readonly string[], ContactReply>(
       this.contacts.all,
-      (peerURLs, done) =>
-        this.#ports.transport.send(peerURLs, request, STATUS_TIMEOUT_MS, (reply) =>
-          done({ peerURLs, reply }),
+      (urls, done) =>
+        this.#ports.transport.send(urls, request, STATUS_TIMEOUT_MS, (reply) =>
+          done({ peerURLs: urls, reply }),
         ),
     );
     if (confirms) return replies;
@@ -360,14 +359,15 @@ export class Observer {
   /** With `--auto-join`, an unresponsive store must not keep the member from finding a running cluster. */
   *#readBackups(): Steps<Observations['backups']> {
     const read = (done: Done<BackupFacts>): void => this.#readBackupsNow(done);
-    if (this.flags.autoJoin === null || this.#isDryRun || this.flags.force)
-      return yield* orUnknown(read);
+    if (this.#isDryRun || this.flags.force) return yield* orUnknown(read);
+    const record = (result: BackupFacts | Error): void => {
+      this.latest.backups = unknownIfError(result);
+      this.#backupsDueMs = this.#nowMs + BACKUP_REPEAT_MS;
+    };
     if (this.#nowMs >= this.#backupsDueMs) {
       this.#backupsDueMs = Number.POSITIVE_INFINITY;
-      read((result) => {
-        this.latest.backups = unknownIfError(result);
-        this.#backupsDueMs = this.#nowMs + BACKUP_REPEAT_MS;
-      });
+      if (this.flags.autoJoin === null) record(yield* attempt(read));
+      else read(record);
     }
     return this.latest.backups ?? NO_RESPONSE;
   }

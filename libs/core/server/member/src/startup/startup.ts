@@ -52,8 +52,9 @@ import { becomeSoleVoter, type ForceOptions, soleVoterEntries } from './sole-vot
 import { StepFailure, type Steps, attempt, perform, runSteps } from './steps.js';
 
 const RETRY_MS = 300;
-/** Without `--auto-join`, a new member waits only for the backup store. */
-const STORE_RETRY_MS = 2_000;
+/** Initial members usually start together, and need a few rounds to agree. */
+const FIRST_RETRY_MS = 50;
+const FIRST_RETRIES_MS = 3_000;
 
 export interface StartedMember {
   readonly opened: OpenedMember;
@@ -131,10 +132,10 @@ export class Startup {
     return { type: 'member', ...start, ...summary, ...force, ...ids, autoJoins, hasLeader: false };
   }
 
-  /** Responds to a request of automatic joining. */
+  /** Responds to another member's request. */
   handle(request: JoinRequest, respond: (response: JoinResponse) => void): void {
     const observer = this.#observer;
-    const rejection = checkToken(request, this.#flags.autoJoin?.token ?? '');
+    const rejection = checkToken(request, this.#flags.joinToken);
     if (rejection !== null) return respond(rejection);
     if (request.type === 'announce') {
       observer.contacts.learn(request.peerURLs);
@@ -196,7 +197,8 @@ export class Startup {
     for (observer.beginRound(); ;) {
       const decision = decideStart(observer.facts);
       if (decision.type !== 'observe') return decision;
-      if (decision.fact === 'configured' && this.#flags.autoJoin !== null) this.#prepareToJoin();
+      if (decision.fact === (this.#flags.autoJoin ? 'configured' : 'contacts'))
+        this.#prepareToJoin();
       yield* observer.observe(decision.fact);
       // A directory that was reverted to a copy without data has an incarnation that has voted.
       const own = observer.joinRecord?.incarnation ?? 0n;
@@ -252,10 +254,11 @@ export class Startup {
       case 'wait': {
         yield* this.#observer.listen();
         this.#waitLog.report(plan.activity, plan.reason, plan.needsOperator, plan.advice);
-        const { autoJoin, force, request = this.#observer.facts.request } = this.#flags;
-        const isSlow = autoJoin === null && !force && request === undefined;
+        const { flags, contacts, elapsedMs } = this.#observer.facts;
+        // With `--auto-join`, the wait for announcements takes longer anyway.
+        const isEarly = flags.autoJoin === null && contacts && elapsedMs < FIRST_RETRIES_MS;
         yield* perform((done) =>
-          this.#ports.later(() => done(null), isSlow ? STORE_RETRY_MS : RETRY_MS),
+          this.#ports.later(() => done(null), isEarly ? FIRST_RETRY_MS : RETRY_MS),
         );
         return null;
       }
@@ -365,7 +368,7 @@ export class Startup {
   *#create(plan: Plan, member: NewMember, restorePoint: string | null): Steps<StartedMember> {
     const { disk } = this.#ports;
     const { clusterId, memberId, known } = member;
-    const incarnation = this.#flags.autoJoin ? this.#incarnation : this.#ports.newIncarnation();
+    const incarnation = this.#isJoining ? this.#incarnation : this.#ports.newIncarnation();
     const identity = { clusterId, memberId, incarnation };
     const initialLog = plan.type === 'bootstrap' ? newClusterLog(known) : JOINING_LOG;
     this.#isCreating = true;
@@ -381,7 +384,7 @@ export class Startup {
   /** Every request is idempotent, and is repeated until the leader has added this member. */
   *#apply(plan: Plan & Admission): Steps<StartedMember | Plan> {
     const { disk, probe, transport } = this.#ports;
-    const { name, feature, autoJoin, advertisePeerURLs: peerURLs } = this.#flags;
+    const { name, feature, joinToken: token, advertisePeerURLs: peerURLs } = this.#flags;
     const { leader, predecessor, replaced } = plan;
     const { clusterId, members: known } = leader;
     if (predecessor !== null)
@@ -399,7 +402,7 @@ export class Startup {
     };
     const request = {
       type: 'add',
-      token: autoJoin?.token ?? '',
+      token,
       peerURLs,
       clusterId,
       ...own,

@@ -1,14 +1,16 @@
-/** Real members that start with automatic joining, on in-memory disks and a virtual clock. */
-import { type AutoJoin, attachAutoJoin } from '@conclave/admission';
+/** Real members that bootstrap or join a cluster, on in-memory disks and a virtual clock. */
+import { attachAutoJoin } from '@conclave/admission';
 import { NO_PROBE, type Probe, Random, assertDefined, PollLoop } from '@conclave/base';
 import { attachInsight } from '@conclave/insight';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
 import {
   type ConfiguredMembers,
+  type JoinHandler,
   type JoinReply,
   type JoinRequest,
   type JoinStore,
   type JoinTransport,
+  type PeerReport,
   type Plan,
   type StartFlags,
   type UnusableData,
@@ -28,6 +30,7 @@ import {
   newMemoryMember,
   openMemoryMember,
 } from '@conclave/testkit';
+import { attachPresence } from '../join/presence.js';
 import { type MemberSettings, SETTINGS_DEFAULT, memberOptions } from '../member-options.js';
 import type { Member, MemberPorts } from '../member.js';
 import { newClusterLog } from '../startup/initial-log.js';
@@ -53,8 +56,6 @@ export interface HostOptions extends Partial<StartFlags> {
   readonly removeFirstStartMark?: StartupPorts['removeFirstStartMark'];
   readonly queryPeer?: StartupPorts['queryPeer'];
   readonly configured?: Partial<ConfiguredMembers>;
-  /** If false, the running member has no `--auto-join`. */
-  readonly hasFlag?: boolean;
   readonly settings?: Partial<MemberSettings>;
   readonly ports?: Partial<MemberPorts>;
 }
@@ -67,7 +68,8 @@ export class JoinHost {
   request: Uint8Array | null = null;
   startup: Startup | null = null;
   member: Member | null = null;
-  autoJoin: AutoJoin | null = null;
+  /** Serves `/join` while the member runs. */
+  handle: JoinHandler | null = null;
   outcome: Plan | Error | null = null;
   /** The point of the last restore that has begun. */
   restoring: string | null = null;
@@ -177,7 +179,7 @@ export class JoinCluster {
     host.run++;
     if (host.member !== null) this.network.leave(host.member.replica.memberId);
     host.startup = null;
-    host.member = host.autoJoin = null;
+    host.member = host.handle = null;
     host.home.crash(true);
   }
 
@@ -219,7 +221,8 @@ export class JoinCluster {
       name: `m${host.number}`,
       advertisePeerURLs: [host.url],
       initialCluster: initial.map((number) => ({ name: `m${number}`, peerURLs: [urlOf(number)] })),
-      autoJoin: { token, rejoinsAfterRemoval, replaceDeadMs: this.replaceDeadMs },
+      joinToken: token,
+      autoJoin: { rejoinsAfterRemoval, replaceDeadMs: this.replaceDeadMs },
       restore: restorePoint === undefined ? null : restore,
       ...options,
     };
@@ -268,8 +271,8 @@ export class JoinCluster {
       later: (task, ms) => void this.clock.after(ms, () => void (host.run === run && task())),
       disk,
       transport: this.#transport(host),
-      ...(given.queryPeer && { queryPeer: given.queryPeer }),
       ...(given.removeFirstStartMark && { removeFirstStartMark: given.removeFirstStartMark }),
+      queryPeer: given.queryPeer ?? ((url, _ms, done) => done(this.#reportAt(url))),
       newIncarnation: () => ++this.#incarnation,
       resolve: (done) => done({ members, isComplete: true, ...given.configured }),
       deriveMemberId: ([url = '']) => BigInt(url.slice(url.lastIndexOf(':') + 1)),
@@ -278,8 +281,23 @@ export class JoinCluster {
     };
   }
 
+  #reportAt(url: string): PeerReport | Error {
+    const replica = [...this.#hosts.values()].find((host) => host.url === url)?.member?.replica;
+    if (replica === undefined) return new Error('connection refused');
+    const members = replica.machine.members.map((m) => ({
+      ...m,
+      hasStarted: m.incarnation !== 0n,
+    }));
+    return {
+      clusterId: replica.clusterId,
+      members,
+      feature: 0,
+      hasLeader: replica.leaderId !== 0n,
+    };
+  }
+
   #run(host: JoinHost, { opened, known }: StartedMember, given: HostOptions): void {
-    const { name = `m${host.number}`, hasFlag = true } = given;
+    const { name = `m${host.number}` } = given;
     const settings = {
       ...SETTINGS_DEFAULT,
       ...given.settings,
@@ -290,9 +308,12 @@ export class JoinCluster {
       id === undefined ? [] : { id, name: '', peerURLs: [url] },
     );
     const { replaceDeadMs } = this;
-    const autoJoin = hasFlag
-      ? { token: 'a', transport: this.#transport(host), store: host.store, replaceDeadMs }
-      : undefined;
+    const joining = {
+      token: 'a',
+      transport: this.#transport(host),
+      store: host.store,
+      replaceDeadMs,
+    };
     host.member = newMemoryMember(opened, memberOptions(settings, '3.7.1'), {
       ...this.#hostPorts(host),
       clock: this.clock,
@@ -304,7 +325,8 @@ export class JoinCluster {
     });
     host.member.attach(IMPORT_SERVICE);
     attachInsight(host.member);
-    host.autoJoin = autoJoin ? attachAutoJoin(host.member, autoJoin) : null;
+    const autoJoin = given.autoJoin === null ? null : attachAutoJoin(host.member, joining);
+    host.handle = autoJoin?.handle.bind(autoJoin) ?? attachPresence(host.member, joining);
     host.member.resume(() => undefined);
     this.#startPolling(host, host.member);
     host.startup = null;
@@ -333,12 +355,11 @@ export class JoinCluster {
         };
         const to = [...this.#hosts.values()].find((host) => host.url === url);
         const delayMs = to === undefined ? null : this.route(from, to, request);
-        const handler = to?.autoJoin ?? to?.startup;
+        const handler = to?.handle ?? to?.startup?.handle.bind(to.startup);
         if (delayMs === null) return reply({ type: 'unreachable', error: 'no route' }, 1);
-        if (to?.member && to.autoJoin === null) return reply({ type: 'unsupported' }, 1);
         if (!handler) return reply({ type: 'unreachable', error: 'connection refused' }, 1);
         reply({ type: 'unreachable', error: 'timed out' }, timeoutMs);
-        handler.handle(assertDefined(decodeJoinRequest(encodeJson(request)), 'valid'), (response) =>
+        handler(assertDefined(decodeJoinRequest(encodeJson(request)), 'valid'), (response) =>
           reply(assertDefined(decodeJoinResponse(encodeJson(response)), 'valid'), delayMs),
         );
       },

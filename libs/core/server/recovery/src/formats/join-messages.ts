@@ -1,4 +1,4 @@
-/** The messages of automatic joining (ADR 20). Every request is idempotent. */
+/** The messages of bootstrap and automatic joining (ADR 20). Every request is idempotent. */
 import type { TimelinePosition } from '@conclave/wire';
 import type { KnownPeer } from './identities.js';
 import {
@@ -111,7 +111,7 @@ export interface MemberStatus {
 export type JoinResponse =
   | EmptyStatus
   | MemberStatus
-  /** The sender is creating its data directory. */
+  /** The sender is creating its data directory, or runs and still expects the requester to create its own. */
   | { readonly type: 'bootstrapping'; readonly decision: BootstrapDecision }
   /** `promotes` is false for a learner that an operator added, who also promotes it. */
   | { readonly type: 'added'; readonly memberId: bigint; readonly promotes: boolean }
@@ -120,13 +120,11 @@ export type JoinResponse =
   | { readonly type: 'ok' }
   /** The request may succeed later. */
   | { readonly type: 'wait'; readonly reason: string }
-  | { readonly type: 'rejected'; readonly reason: string };
+  | { readonly type: 'rejected'; readonly reason: string }
+  /** The sender runs on its data without `--auto-join`. */
+  | { readonly type: 'unsupported' };
 
-export type JoinReply =
-  | JoinResponse
-  /** The peer runs without `--auto-join`. */
-  | { readonly type: 'unsupported' }
-  | { readonly type: 'unreachable'; readonly error: string };
+export type JoinReply = JoinResponse | { readonly type: 'unreachable'; readonly error: string };
 
 /** The reply of one contact in a round of status requests. */
 export interface ContactReply {
@@ -149,6 +147,10 @@ export type JoinHandler = (request: JoinRequest, respond: (response: JoinRespons
 export const STATUS_TIMEOUT_MS = 3_000;
 /** Covers a ReadIndex round and a membership change on the leader. */
 export const CHANGE_TIMEOUT_MS = 10_000;
+
+export function statusesOf(replies: readonly ContactReply[]): MemberStatus[] {
+  return replies.flatMap(({ reply }) => (reply.type === 'member' ? [reply] : []));
+}
 
 export function wait(reason: string): JoinResponse {
   return { type: 'wait', reason };
@@ -239,6 +241,7 @@ const RESPONSE_SCHEMA = union<JoinResponse>({
   ok: object({}),
   wait: object({ reason: text }),
   rejected: object({ reason: text }),
+  unsupported: object({}),
 });
 
 /** Returns null if the request is invalid. */

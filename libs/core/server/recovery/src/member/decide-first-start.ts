@@ -1,19 +1,21 @@
 /**
- * Decides how a member without data and without `--auto-join` starts. As in etcd, such members start
- * independently of each other, so a peer that is not running cannot block the bootstrap.
+ * Decides how a member without data and without `--auto-join` starts: it creates a cluster together with
+ * the other initial members, or joins one that already lists it.
  */
-import { hexId } from '@conclave/base';
+import { assertDefined, hexId } from '@conclave/base';
 import type { KnownPeer } from '../formats/identities.js';
 import { isProblem } from './backup-facts.js';
+import { bootstrapAdvice } from './bootstrap-advice.js';
 import { chooseSource, newCluster } from './choose-source.js';
+import { consent, decideBootstrap, followDecision } from './decide-bootstrap.js';
 import { waitForRestores } from './decide-restore.js';
 import { checkJoinedFeature } from './decide-upgrade.js';
 import { type PeerCopy, type StartFacts, isUnknown, reportsOf } from './facts.js';
 import { sharesUrl } from './join-rule.js';
-import { type Decision, observe, refuse, waitToJoin } from './plan.js';
+import { type Decision, type NewMember, observe, refuse, waitToJoin } from './plan.js';
 
 export function decideFirstStart(facts: StartFacts): Decision {
-  const { flags, configured, peers, backups } = facts;
+  const { flags, configured, contacts, backups } = facts;
   if (configured === undefined) return observe('configured');
   if (isUnknown(configured)) return refuse(configured.unknown);
   const { members: known, clusterId, isComplete } = configured;
@@ -28,49 +30,76 @@ export function decideFirstStart(facts: StartFacts): Decision {
   }
   const self = known.find(({ name }) => name === flags.name);
   if (self === undefined) return refuse(`couldn't find local name "${flags.name}"`);
-  // The members could not agree on a point.
-  if (flags.restore !== null && !flags.request && known.length > 1) {
-    return refuse(
-      '--restore-from requires --auto-join if the cluster has several members; alternatively, ' +
-        'run `conclavectl recover restore` on each member',
-    );
-  }
-  if (peers === undefined) return observe('peers');
-  const previous = reportsOf(peers).filter(
-    (peer) =>
-      peer.clusterId !== clusterId ||
-      peer.members.some((one) => one.hasStarted && sharesUrl(one.peerURLs, self.peerURLs)),
+  if (flags.request) return decideRequestedRestore(facts, { clusterId, memberId: self.id, known });
+  if (contacts === undefined) return observe('contacts');
+  const mayRun = contacts.some(
+    ({ reply }) => reply.type !== 'empty' && reply.type !== 'unreachable',
   );
-  if (flags.request && previous.length > 0) return waitForRestores(previous.map(({ url }) => url));
-  const existing = flags.request ? null : findExistingCluster(facts, self, known, clusterId);
+  if (mayRun && facts.peers === undefined) return observe('peers');
+  const existing = findExistingCluster(facts, self, known, clusterId);
   if (existing !== null) return refuse(existing);
+  const late = followDecision(facts) ?? joinLate(facts, self, clusterId);
+  if (late !== null) return late;
   if (backups === undefined) return observe('backups');
   if (isUnknown(backups)) {
     return { type: 'wait', activity: 'waiting for the backup store', reason: backups.unknown };
   }
-  const running = runningCluster(peers);
-  const isAwaited =
-    running?.clusterId === clusterId &&
-    running.members.some(({ id, hasStarted }) => id === self.id && !hasStarted);
-  if (backups.isBackupUsed && flags.restore === null && isAwaited) {
-    return refuse(
-      `--backup-url ${flags.backupUrl} holds the backup of an existing cluster, and the member at ${running.url} ` +
-        'already runs without this one. To join it, start this member with --initial-cluster-state existing',
-    );
-  }
   const point = chooseSource(facts, backups);
-  if (isProblem(point)) return refuse(point.problem);
-  return newCluster({ clusterId, memberId: self.id, known }, point, null);
+  // Among several members, the others may just have created the cluster, which the next round shows.
+  if (isProblem(point) && known.length === 1) return refuse(point.problem);
+  const own = consent(facts, null);
+  const plan =
+    typeof own === 'string'
+      ? waitToJoin(`cannot bootstrap, because ${own}`)
+      : decideBootstrap(facts, own, known, contacts);
+  if (plan.type !== 'wait') return plan;
+  const advice = bootstrapAdvice(facts, configured, contacts, typeof own !== 'string');
+  return advice === null ? plan : { ...plan, advice };
 }
 
-/** Without this check, two empty members could elect a leader before the third rejects them. */
+/** `conclavectl recover restore` has surveyed the other members, and has put the point into the directory. */
+function decideRequestedRestore({ flags, peers }: StartFacts, member: NewMember): Decision {
+  if (peers === undefined) return observe('peers');
+  const previous = reportsOf(peers).filter(
+    ({ clusterId, members }) =>
+      clusterId !== member.clusterId ||
+      members.some((one) => one.hasStarted && sharesUrl(one.peerURLs, flags.advertisePeerURLs)),
+  );
+  if (previous.length > 0) return waitForRestores(previous.map(({ url }) => url));
+  const point = assertDefined(flags.request?.point, 'a restore has a point');
+  return newCluster(member, point.value, null);
+}
+
+/**
+ * Admits an initial member that has never run, although no decision lists it. A peer without a leader may
+ * be out of date, unless it is the only other member.
+ */
+function joinLate(facts: StartFacts, self: KnownPeer, clusterId: bigint): Decision | null {
+  const { flags, peers = [] } = facts;
+  const cluster = runningCluster(peers);
+  if (cluster?.clusterId !== clusterId) return null;
+  if (!cluster.members.some(({ id, hasStarted }) => id === self.id && !hasStarted)) return null;
+  // Only a restored cluster reports a feature number before all its members have started.
+  if (cluster.feature !== 0 && flags.restore === null) {
+    return refuse(
+      `the member at ${cluster.url} was restored from a backup, but ${flags.dataDir} is empty. Restore the ` +
+        'same backup on this host, or set --data-dir to the restored directory',
+    );
+  }
+  if (!cluster.hasLeader && cluster.members.length > 2) return null;
+  const reason = `cluster ${hexId(clusterId)} lists this member, which has never run`;
+  const member = { clusterId, memberId: self.id, known: cluster.members };
+  return checkJoinedFeature(facts, clusterId) ?? { type: 'join', ...member, reason };
+}
+
+/** Returns why this member cannot start beside the running ones. Waiting would not help. */
 function findExistingCluster(
   { flags, peers = [] }: StartFacts,
   self: KnownPeer,
   known: readonly KnownPeer[],
   ownClusterId: bigint,
 ): string | null {
-  for (const { url, clusterId, members, feature = 0 } of reportsOf(peers)) {
+  for (const { url, clusterId, members } of reportsOf(peers)) {
     const previous = members.find(({ peerURLs }) => sharesUrl(peerURLs, self.peerURLs));
     // IDs are derived from the token. A token that the peer's cluster does not use requests a new one.
     const hasSameToken =
@@ -85,13 +114,6 @@ function findExistingCluster(
       return (
         `the member at ${url} runs in the cluster that these flags created, which has since removed ` +
         'this member. To join it again, run `conclavectl recover rejoin`. To create a new cluster, set a new --initial-cluster-token'
-      );
-    }
-    // Only a restored cluster reports a feature number before all its members have started.
-    if (previous?.id === self.id && clusterId === ownClusterId && feature > 0) {
-      return (
-        `the member at ${url} was restored from a backup, but ${flags.dataDir} is empty. Restore the ` +
-        'same backup on this host, or set --data-dir to the restored directory'
       );
     }
   }

@@ -62,7 +62,7 @@ const DATA: readonly DataFacts[] = [
 const RESTORE = { url: 'backup', isBackupUrl: true, hasTarget: false, options: '' };
 const TO_5 = '--restore-to-revision 5';
 const FLAGS: readonly (readonly Partial<StartFlags>[])[] = [
-  [{}, { autoJoin: { token: 't', rejoinsAfterRemoval: false } }],
+  [{}, { autoJoin: { rejoinsAfterRemoval: false } }],
   [{}, { force: true }],
   [{}, { onlyJoins: true }],
   [{}, { tokenKind: 'custom' }, { tokenKind: 'discovery' }],
@@ -272,8 +272,8 @@ const INVARIANTS: Record<string, readonly [Invariant, Invariant]> = {
       !isUnknown(backups) &&
       (!backups.isBackupUsed || (plan.type === 'restore' && flags.restore?.isBackupUrl === true)),
   ],
-  'with --auto-join, all initial members were empty with the same flags in two rounds': [
-    (facts, plan) => isLeading(facts, plan) && facts.flags.autoJoin !== null,
+  'all initial members were empty with the same flags in two rounds': [
+    isLeading,
     ({ contacts, confirmation, survivors, listenedMs, configured }) =>
       survivors.length === 0 &&
       listenedMs >= 3_000 &&
@@ -286,17 +286,8 @@ const INVARIANTS: Record<string, readonly [Invariant, Invariant]> = {
       ),
   ],
   'an empty cluster is not created under a token that a cluster has published to': [
-    ({ flags }, plan) => plan.type === 'bootstrap' && flags.autoJoin !== null,
+    (_, plan) => plan.type === 'bootstrap',
     ({ configured }) => !('publishedId' in (configured ?? {})),
-  ],
-  'without --auto-join, no cluster is created beside a peer that has run or was restored': [
-    ({ flags }, plan) => creates(plan) && flags.autoJoin === null,
-    ({ peers }) =>
-      peers !== undefined &&
-      reportsOf(peers).every(
-        ({ clusterId, feature, members }) =>
-          clusterId !== CLUSTER || (!feature && !members[0]?.hasStarted),
-      ),
   ],
   'a new token is not mistaken for a wiped directory': [
     ({ flags, peers = [] }) =>

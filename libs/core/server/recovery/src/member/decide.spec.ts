@@ -6,7 +6,7 @@ import type { BootstrapDecision, JoinReply, MemberStatus } from '../formats/join
 import { type UnusableData, newJoinRecord } from '../formats/join-record.js';
 import type { RecoveryRequest } from '../formats/recovery-request.js';
 import type { Contents } from './contents.js';
-import { flagsDigest } from './decide-auto-join.js';
+import { flagsDigest } from './decide-bootstrap.js';
 import { entryToSkipAgain } from './decide-force.js';
 import { joinedClusterCreatedWith } from './decide-restore.js';
 import { decideStart } from './decide.js';
@@ -47,7 +47,7 @@ const RECORD = newJoinRecord(11n);
 const IDENTITY = { clusterId: CLUSTER, memberId: 1n, incarnation: 11n };
 const DATA = { type: 'member', identity: IDENTITY, mixed: null } as const;
 const RESTORE = { url: 'backup', isBackupUrl: true, hasTarget: false, options: '' };
-const AUTO_JOIN = { token: 't', rejoinsAfterRemoval: false };
+const AUTO_JOIN = { rejoinsAfterRemoval: false };
 const REQUEST: RecoveryRequest = {
   action: 'rejoin',
   name: 'm1',
@@ -108,12 +108,35 @@ const peer = (fields: Partial<PeerReport>): Changes => ({ peers: [report(fields)
 describe('a first start', () => {
   const started = member(1, { hasStarted: true });
   const foreign = { clusterId: 8n, members: [{ ...started, id: 11n }] };
-  const alone = { ...CONFIGURED, members: [M1] };
   const movedAside = { type: 'empty', previous: 'member.saved-1' } as const;
   const custom = { tokenKind: 'custom' } as const;
-  examples({}, [
-    ['bootstraps while its peers are down', {}, /^bootstrap: no member has data.*found$/],
-    ['bootstraps beside a peer that waits for it', peer({ feature: 0 }), /^bootstrap/],
+  const alone = { configured: { ...CONFIGURED, members: [M1] }, contacts: [], confirmation: [] };
+  const replies = (...all: JoinReply[]): Changes => {
+    const contacts = all.map((reply, i) => ({ peerURLs: [`http://m${i + 2}`], reply }));
+    return { contacts, confirmation: contacts };
+  };
+  const emptyAs = (memberId: bigint, restores = false) =>
+    ({ type: 'empty', clusterId: CLUSTER, memberId, incarnation: memberId, restores }) as const;
+  const allEmpty = replies(emptyAs(2n), emptyAs(3n));
+  const down = { type: 'unreachable', error: 'refused' } as const;
+  examples(replies({ type: 'unsupported' }, down), [
+    ['bootstraps if all members are empty', allEmpty, /^bootstrap: no member has data.*found$/],
+    [
+      'waits for a member that is down',
+      replies(emptyAs(2n), down),
+      /^wait: .*m3: it is unreachable \(refused\), and may hold the data\nadvice: start "m3".*Only if it has never run.*--initial-cluster m1=http:\/\/m1,m2=http:\/\/m2`/,
+    ],
+    ['listens for members that its flags omit', { ...alone, listenedMs: 0 }, /^wait: .*checking/],
+    [
+      'does not listen on loopback',
+      { ...alone, listenedMs: 0, flags: { isOnLoopback: true } },
+      /^bootstrap/,
+    ],
+    [
+      'waits for a member that its flags omit',
+      { ...alone, survivors: [['http://m9']] },
+      /^wait: .*found a cluster that includes http:\/\/m9/,
+    ],
     ['fails if discovery does', { configured: UNKNOWN }, /^refuse: timed out/],
     [
       'waits for all registrations',
@@ -128,57 +151,64 @@ describe('a first start', () => {
     ['waits for the backup store', { backups: UNKNOWN }, /^wait: timed out/],
     [
       'refuses a used backup',
-      { backups: { isBackupUsed: true, point: null } },
+      { ...alone, backups: { isBackupUsed: true, point: null } },
       /^refuse: --backup-url .*recover restore/,
     ],
     [
-      'is advised to join if its peers have already started the backup',
-      { ...peer({ feature: 0 }), backups: { isBackupUsed: true, point: null } },
-      /^refuse: --backup-url .*with --initial-cluster-state existing$/,
+      'waits with the other members if the backup is used',
+      { ...allEmpty, backups: { isBackupUsed: true, point: null } },
+      /^wait: cannot bootstrap, because --backup-url .*recover restore/,
     ],
     [
-      'is not advised to join peers that do not list it',
-      { ...peer({ feature: 0, members: [M2] }), backups: { isBackupUsed: true, point: null } },
-      /^refuse: --backup-url .*recover restore/,
+      'joins a cluster that has a leader and expects it',
+      { ...peer({ feature: 0, hasLeader: true }), backups: { isBackupUsed: true, point: null } },
+      /^join: .*has never run/,
     ],
+    ['joins the only other member', peer({ feature: 0, members: [M1, M2] }), /^join/],
     [
-      'bootstraps beside a peer that has started',
-      peer({ feature: 0, members: [M1, member(2, { hasStarted: true })] }),
-      /^bootstrap/,
+      'does not trust a peer without a leader',
+      peer({ feature: 0 }),
+      /^wait: .*m2: it is running, and has data/,
     ],
     [
       'performs a requested restore beside a peer that waits for it',
       {
         ...peer({ feature: 0 }),
-        flags: { restore: RESTORE, request: { ...REQUEST, action: 'restore' } },
-        backups: { isBackupUsed: true, point: 'p' },
+        flags: {
+          restore: RESTORE,
+          request: { ...REQUEST, action: 'restore', point: { value: 'p', label: 'revision 5' } },
+        },
       },
       /^restore/,
     ],
     [
-      'restores only as the sole member',
-      { flags: { restore: RESTORE } },
-      /^refuse: --restore-from requires --auto-join.*recover restore/,
+      'restores together with the other members',
+      {
+        ...replies(emptyAs(2n, true), emptyAs(3n, true)),
+        flags: { restore: RESTORE },
+        backups: { isBackupUsed: true, point: 'p' },
+      },
+      /^restore: .*restoring p$/,
     ],
     [
       'restores a backup',
       {
         flags: { restore: RESTORE },
-        configured: alone,
+        ...alone,
         backups: { isBackupUsed: true, point: 'p' },
       },
       /^restore: .*restoring p$/,
     ],
     [
       'creates no empty cluster beside data that it has moved aside',
-      { data: movedAside, configured: alone },
+      { data: movedAside, ...alone },
       /^refuse: this member has had data, which is now in member\.saved-1\./,
     ],
     [
       'restores a backup beside data that it has moved aside',
       {
         data: movedAside,
-        configured: alone,
+        ...alone,
         flags: { restore: RESTORE },
         backups: { isBackupUsed: true, point: 'p' },
       },
@@ -186,12 +216,12 @@ describe('a first start', () => {
     ],
     [
       'refuses to restore nothing',
-      { flags: { restore: { ...RESTORE, isBackupUrl: false } }, configured: alone },
+      { flags: { restore: { ...RESTORE, isBackupUrl: false } }, ...alone },
       /^refuse: there is no backup at backup/,
     ],
     [
       'refuses if its own backup is empty',
-      { flags: { restore: RESTORE }, configured: alone },
+      { flags: { restore: RESTORE }, ...alone },
       /^refuse: there is no backup at backup.*backup init/,
     ],
     [
@@ -215,21 +245,25 @@ describe('a first start', () => {
       peer({ members: [{ ...M2, hasStarted: true }] }),
       /^refuse: .*has since removed this member.*recover rejoin/,
     ],
-    ['takes a new token as a new cluster', { ...peer(foreign), flags: custom }, /^bootstrap/],
+    [
+      'waits for another cluster to leave its addresses',
+      { ...peer(foreign), flags: custom },
+      /^wait: .*m2: it is running/,
+    ],
     [
       'refuses to start empty beside a restored peer',
       peer({ feature: 1 }),
       /^refuse: .*was restored from a backup.*--data-dir/,
     ],
     [
-      'ignores a restored peer of another cluster',
+      'waits beside a restored peer of another cluster',
       peer({ feature: 1, clusterId: 8n }),
-      /^bootstrap/,
+      /^wait/,
     ],
     [
-      'ignores a restored peer that does not list it',
+      'waits beside a restored peer that does not list it',
       peer({ feature: 1, members: [M2] }),
-      /^bootstrap/,
+      /^wait/,
     ],
     [
       'cannot be forced',
@@ -820,7 +854,7 @@ describe('--auto-join', () => {
       ['follows one without a digest', stored({ flagsDigest: undefined }), /^bootstrap/],
       [
         'discards it if the token has changed',
-        { ...stored({}), flags: { autoJoin: { ...AUTO_JOIN, token: 'u' } } },
+        { ...stored({}), flags: { autoJoin: AUTO_JOIN, joinToken: 'u' } },
         /^wait/,
       ],
       [

@@ -29,8 +29,11 @@ export interface StartFlags extends BootstrapFlags {
   /** True for `--initial-cluster-state existing`. */
   readonly onlyJoins: boolean;
   readonly tokenKind: 'default' | 'custom' | 'discovery';
+  /** See `JoinRequest`. */
+  readonly joinToken: string;
+  /** Whether only this host can reach the advertised peer URLs. */
+  readonly isOnLoopback: boolean;
   readonly autoJoin: {
-    readonly token: string;
     readonly rejoinsAfterRemoval: boolean;
     /** The value of `--replace-dead-after`. */
     readonly replaceDeadMs?: number;
@@ -145,7 +148,7 @@ export interface Observations {
     | Unknown;
   /** The ID of the listed member whose peer URLs resolve to this member's, or null. */
   readonly listedId: bigint | null;
-  /** The replies to a round of status requests, which only `--auto-join` sends. */
+  /** The replies to a round of status requests. */
   readonly contacts: readonly ContactReply[];
   /** The replies to a second round, which precedes a bootstrap. */
   readonly confirmation: readonly ContactReply[];

@@ -33,7 +33,7 @@ type Action =
   | (NewMember & {
       readonly type: 'bootstrap' | 'restore';
       readonly restorePoint: string | null;
-      /** Null without `--auto-join`. */
+      /** Null for a requested restore without `--auto-join`. */
       readonly decision: BootstrapDecision | null;
     })
   /** Starts as a member that an operator has added. */

@@ -11,6 +11,7 @@ import {
   Startup,
   type StartupDisk,
   type StartupPorts,
+  attachPresence,
   bootstrapMember,
   restoredLog,
 } from '@conclave/member';
@@ -240,7 +241,8 @@ export class Server {
     return {
       ...START_FLAGS,
       tokenKind: bootstrap === 'discovery' ? 'discovery' : 'default',
-      autoJoin: bootstrap === 'static' ? null : { token, rejoinsAfterRemoval: false },
+      joinToken: token,
+      autoJoin: bootstrap === 'static' ? null : { rejoinsAfterRemoval: false },
       force: this.forceNewCluster,
       backupUrl: archive === null ? '' : 'memory',
       restore: restores
@@ -277,8 +279,7 @@ export class Server {
       }),
       listen: (done) => {
         this.waiting = startup();
-        if (deployment.bootstrap !== 'static')
-          this.joinHandler = this.waiting.handle.bind(this.waiting);
+        this.joinHandler = this.waiting.handle.bind(this.waiting);
         done();
       },
       transport: this.#joinTransport(),
@@ -407,12 +408,13 @@ export class Server {
       deployment.archive?.connect(host),
       deployment.bootstrap === 'static' ? undefined : joining,
     );
+    const joinHandler = autoJoin?.handle.bind(autoJoin) ?? attachPresence(member, joining);
     this.member = member;
     (opened.machine as TaggedMachine).onReplaced = (node) => context.events.replaced(this, node);
     member.resume(() => {
       this.network = network;
       this.waiting = null;
-      this.joinHandler = autoJoin?.handle.bind(autoJoin) ?? null;
+      this.joinHandler = joinHandler;
       new PollLoop(member, {
         clock: host.clock,
         after: (ms, task) => host.later(ms, task),

@@ -29,7 +29,7 @@ export function newStartup(
   { host, flags, probe, disk }: JoiningProcess,
 ): Startup {
   return new Startup(
-    { ...START_FLAGS, ...flags, autoJoin: { token: TOKEN, rejoinsAfterRemoval: false } },
+    { ...START_FLAGS, ...flags, joinToken: TOKEN, autoJoin: { rejoinsAfterRemoval: false } },
     {
       ...ISOLATED_STARTUP,
       clock: host.clock,

@@ -4,10 +4,14 @@ import type { AddressInfo } from 'node:net';
 import { PeerAddresses } from '@conclave/peer-links';
 import { SYSTEM_CLOCK } from '@conclave/process';
 import { joinHttp, joinTransport } from './join-http.js';
-import { requestPeer } from '@conclave/node';
+import { requestPeer } from './peer-request.js';
 
 test('a member reaches a peer that it cannot resolve once both have contacted a third', async () => {
-  const policy = { listenPeerURLs: [], peerSkipClientSan: false };
+  const policy = {
+    autoJoin: { rejoinsAfterRemoval: false, replaceDeadMs: 0, growTo: 0 },
+    listenPeerURLs: [],
+    peerSkipClientSan: false,
+  };
   const handler = joinHttp(
     policy,
     new PeerAddresses(SYSTEM_CLOCK),

@@ -1,4 +1,4 @@
-/** Carries the messages of automatic joining as JSON in `POST /join` on the peer port. */
+/** Carries the messages of bootstrap and automatic joining as JSON in `POST /join` on the peer port. */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
@@ -22,13 +22,9 @@ import {
   peerCertificate,
 } from '@conclave/sockets';
 import { sendBody } from '@conclave/client-endpoints';
-import {
-  type NodeConfig,
-  hasTlsListener,
-  readBody,
-  requestPeer,
-  unexpectedResponseText,
-} from '@conclave/node';
+import { hasTlsListener } from '../config/bootstrap-config.js';
+import type { NodeConfig } from '../config/node-config.js';
+import { readBody, requestPeer, unexpectedResponseText } from './peer-request.js';
 
 const PATH = '/join';
 const JSON_TYPE = 'application/json';
@@ -36,7 +32,7 @@ const JSON_TYPE = 'application/json';
 const ADDRESSES_HEADER = 'x-conclave-addresses';
 const REQUEST_BYTES_MAX = 64 * 1024;
 
-type JoinPolicy = Pick<NodeConfig, 'listenPeerURLs' | 'peerSkipClientSan'>;
+type JoinPolicy = Pick<NodeConfig, 'autoJoin' | 'listenPeerURLs' | 'peerSkipClientSan'>;
 
 /** Serves `/join` with `handle` unless `checkProof` denies it, and passes other requests to `next`. */
 export function joinHttp(
@@ -55,6 +51,10 @@ export function joinHttp(
       const isJson = request.method === 'POST' && request.headers['content-type'] === JSON_TYPE;
       const message = isJson && body.length <= REQUEST_BYTES_MAX ? decodeJoinRequest(body) : null;
       if (message === null) return send(400, { type: 'wait', reason: 'the request is invalid' });
+      const respond = (result: JoinResponse): void =>
+        send(result.type === 'unsupported' ? 404 : 200, result);
+      // No request can change the membership or an address then, and etcd's setups may have no peer CA.
+      if (policy.autoJoin === null) return handle(message, respond);
       const denial = authorize(policy, request, message) ?? checkProof(request.socket, message);
       if (denial !== null) return send(403, { type: 'wait', reason: denial });
       addresses.requestedFrom(message.peerURLs, request.socket.remoteAddress ?? '');
@@ -62,7 +62,7 @@ export function joinHttp(
         ADDRESSES_HEADER,
         Buffer.from(addresses.encodeRequesters()).toString('base64'),
       );
-      handle(message, (result) => send(200, result));
+      handle(message, respond);
     });
   };
 }
