@@ -7,7 +7,7 @@ export const RESTORE = [
     [
       'revision-gap',
       'MODE',
-      { computed: 'on; off as etcdctl or etcdutl' },
+      { computed: 'on; off as etcdutl' },
       'skip lost revisions: on, off, finalize',
     ],
     ['wal-dir', 'DIR', '', 'separate directory for the Raft log; must not exist'],
