@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@conclave/sdk';
+import { requiring } from '@conclave/testkit/prerequisites';
 import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { archived, markAsNew } from '../testing/cluster/continuous-backup.js';
@@ -21,7 +22,7 @@ beforeEach(() => {
 });
 
 afterEach(async () => {
-  await cluster.stop();
+  await cluster?.stop();
   fs.rmSync(archive, { recursive: true, force: true });
 });
 
@@ -154,6 +155,24 @@ test('waiting members start once the location is marked, and use the mark up', a
 
   await markAsNew(url);
   await cluster.ready(WAIT_MS);
+});
+
+requiring(
+  test,
+  'root',
+  process.getuid?.() === 0,
+)("root's mark belongs to the owner of the directory, who runs the members", async () => {
+  const owner = { uid: 54_321, gid: 54_322 };
+  // The test run's own temporary directory may be private to root.
+  const volume = fs.mkdtempSync('/tmp/backup-volume-');
+  try {
+    fs.chownSync(volume, owner.uid, owner.gid);
+    await markAsNew(`file://${volume}/prod`);
+    for (const name of ['prod', 'prod/.tmp', 'prod/first-start.json'])
+      expect({ name, ...fs.statSync(join(volume, name)) }).toMatchObject({ name, ...owner });
+  } finally {
+    fs.rmSync(volume, { recursive: true });
+  }
 });
 
 test('a cluster without --restore-from uses the mark up too', async () => {

@@ -8,7 +8,7 @@ import { assertDefined } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { archived } from '../testing/cluster/continuous-backup.js';
+import { archived, markAsNew } from '../testing/cluster/continuous-backup.js';
 import { hashesAt } from '../testing/cluster/load.js';
 import { putOf } from '../testing/cluster/steady-client.js';
 import { ROOT, addUsers, observeState, writeSampleState } from '../testing/etcd/sample-state.js';
@@ -213,8 +213,8 @@ describe('conclave-node --restore-from', () => {
       await archived(cluster, revision);
       return revision;
     };
+    await markAsNew(url);
     const first = await start({ members: 1, flags });
-    expect(first.members[0]?.process.output).toContain('there is no backup to restore');
     const lost = await write(first, 'old');
     await first.stop();
 
