@@ -23,7 +23,7 @@ interface UpgradeContext {
 }
 
 /** A future release, whose number enables nothing. */
-const NEW = OLD + 1;
+export const NEW = OLD + 1;
 /** A clock may run this much faster than true time. */
 const DRIFT = 1.1;
 const NO_BYTES = new Uint8Array(0);

@@ -14,6 +14,7 @@ import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import { V2Keys } from '@conclave/v2-service';
 import type { Entry } from '@conclave/wire';
 import type { Oracle } from '../oracle.js';
+import { NEW as NEWEST_FEATURE } from '../upgrade.js';
 
 type Objects = ReadonlyMap<string, Uint8Array>;
 
@@ -48,7 +49,7 @@ export function loadFullBackup(
   if (rows.length !== count) return `${full.name} has ${rows.length} of ${count} rows`;
   const engine = MemoryEngine.of(scheduler, rows);
   const machine = new StateMachine(
-    { store: {} },
+    { store: {}, featureSupported: NEWEST_FEATURE },
     { engine, scheduler, probe: NO_PROBE, v2: new V2Keys() },
   );
   let result: StateMachine | string = `${full.name} does not match its name and hash`;
