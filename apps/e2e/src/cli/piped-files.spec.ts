@@ -230,6 +230,16 @@ describe('a truncated pipe', () => {
     expect(await ok('get cut/ --prefix')).toBe('cut/a\nold\ncut/other\nold\n');
   });
 
+  test('of a declaration grants no shortened prefix', async () => {
+    const role =
+      'roles:\n  cut:\n    permissions:\n      - access: readwrite\n        prefix: app/team-a/\n';
+    writeFileSync(at('role.yml'), `authentication: false\n${role}`);
+    const apply = 'apply --prune=false --dry-run';
+    const { code, stderr } = await ctl(`${apply} <(head -c -9 role.yml)`);
+    expect({ code, stderr }).toEqual({ code: 3, stderr: expect.stringContaining('last line') });
+    expect(await ok(`${apply} @role.yml`)).toContain('app/team-a/');
+  });
+
   test('of a declaration removes nothing, unless it has an end marker', async () => {
     writeFileSync(
       at('roles.yml'),

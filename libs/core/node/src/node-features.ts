@@ -66,8 +66,11 @@ export interface StartupFeatures {
 export type DynamicBootstrap = Exclude<Bootstrap, { readonly type: 'static' }>;
 
 export interface MemberSource {
-  /** Rejects if the source is unavailable. */
-  resolve(): Promise<ConfiguredMembers>;
+  /**
+   * Rejects if the source is unavailable. `hasWaited`: this data directory has already waited for the other
+   * initial members, and has never run.
+   */
+  resolve(hasWaited?: boolean): Promise<ConfiguredMembers>;
   close(): void;
 }
 

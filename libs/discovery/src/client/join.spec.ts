@@ -120,10 +120,12 @@ test('reuses the registration that it made with another spelling of the URL', as
   expect(token.members.map(({ id }) => id)).toEqual(['f', '2', '3']);
 });
 
-test('accepts its own earlier registration until a cluster has published to the token', async () => {
+test('accepts its earlier registration in a full token only if its directory has never run', async () => {
   const token = new FakeToken();
   token.members.push(SELF, B, C);
-  expect(await join(token)).toContain('a=http://a:1');
+  await expect(join(token)).rejects.toThrow('discovery: found duplicate id');
+  const ports = { probe: NO_PROBE, sleep: async () => undefined };
+  expect(await joinCluster(token, { ...SELF, hasWaited: true }, ports)).toEqual([SELF, B, C]);
 });
 
 test('accepts a retried registration after a lost response, even as the last member', async () => {

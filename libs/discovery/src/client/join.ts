@@ -87,6 +87,8 @@ export interface JoiningMember {
   readonly id: string;
   /** `name=url[,name=url]`. */
   readonly value: string;
+  /** See `MemberSource`. */
+  readonly hasWaited?: boolean;
 }
 
 /** Long enough for a running cluster to publish to a token that was recreated. */
@@ -209,13 +211,22 @@ function rejectAsBootstrapped({ members, publication }: TokenState, self: Joinin
   throw new DiscoveryError(known.some(({ id }) => id === self.id) ? 'duplicate-id' : 'full');
 }
 
-/** An identical registration is from a retry or a restart. The members check that none has data. */
+/**
+ * An identical existing registration is accepted if a retry may have created it, or after a restart
+ * before the cluster has formed. Otherwise the cluster may already have been bootstrapped, and a member
+ * that has lost its data must not bootstrap it again.
+ */
 async function register(client: TokenClient, self: JoiningMember, ports: JoinPorts): Promise<void> {
-  const outcome = await retry(ports, 'register', () => client.register(self.id, self.value));
+  let attempts = 0;
+  const outcome = await retry(ports, 'register', () => {
+    attempts++;
+    return client.register(self.id, self.value);
+  });
   if (outcome === 'registered') return;
-  const { members } = await retry(ports, 'read the token', () => client.read());
-  if (members.find(({ id }) => id === self.id)?.value !== self.value)
-    throw new DiscoveryError('duplicate-id');
+  const { size, members } = await retry(ports, 'read the token', () => client.read());
+  const existing = members.find((m) => m.id === self.id);
+  const isUnused = attempts > 1 || members.length < size || self.hasWaited === true;
+  if (existing?.value !== self.value || !isUnused) throw new DiscoveryError('duplicate-id');
 }
 
 /** Registrations from which no cluster can form until one of them is deleted. */

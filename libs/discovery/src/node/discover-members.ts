@@ -60,8 +60,11 @@ export function findMembers(
   if (usesToken(bootstrap)) checkReachable(config);
   if (config.autoJoin || isDryRun) return joinCandidates(config, bootstrap, probe, isDryRun);
   let found: ConfiguredMembers | null = null;
-  const resolve = async (): Promise<ConfiguredMembers> =>
-    found?.isComplete ? found : (found = await discoverInitialMembers(config, bootstrap, probe));
+  const resolve = async (hasWaited = false): Promise<ConfiguredMembers> => {
+    if (!found?.isComplete)
+      found = await discoverInitialMembers(config, bootstrap, probe, hasWaited);
+    return found;
+  };
   return { resolve, close() {} };
 }
 
@@ -82,12 +85,13 @@ async function discoverInitialMembers(
   config: NodeConfig,
   bootstrap: DynamicBootstrap,
   probe: Probe,
+  hasWaited: boolean,
 ): Promise<ConfiguredMembers> {
   if (bootstrap.type === 'srv') return discoverBySrv(config, bootstrap, probe);
   // A token is only for a new cluster. A joining member can still find the cluster through DNS.
   if (config.initialClusterState !== 'new')
     return { members: config.initialCluster, isComplete: true };
-  const members = await discoverByToken(config, bootstrap, probe);
+  const members = await discoverByToken(config, bootstrap, probe, hasWaited);
   return { members, isComplete: true, source: 'token' };
 }
 
@@ -153,9 +157,10 @@ async function discoverByToken(
   config: NodeConfig,
   bootstrap: TokenBootstrap,
   probe: Probe,
+  hasWaited: boolean,
 ): Promise<readonly ConfiguredMember[]> {
   const [client, token] = [tokenClient(bootstrap), tokenAccess(bootstrap)];
-  const self = ownRegistration(config);
+  const self = { ...ownRegistration(config), hasWaited };
   probe.log('info', 'bootstrapping through discovery', {
     'discovery-token': abbreviateToken(config.initialClusterToken),
     'local-member-id': self.id,

@@ -12,6 +12,8 @@ import { FILE_BYTES_MAX } from './read-yaml.js';
 const CHUNK_BYTES = 64 * 1024;
 /** What a shell substitutes for `<(…)`. */
 const DESCRIPTOR_PATH = /^\/(dev|proc\/self)\/fd\//;
+const CUT_LINE =
+  'the input is a pipe whose last line may have been truncated; end it with a newline, or use a regular file';
 
 export interface DeclarationInput {
   /** The declaration, or all errors in it. */
@@ -35,9 +37,11 @@ export function readDeclaration(file: string, { skipsPasswords = false } = {}): 
   try {
     const bytes = isStdin ? readAllInput(FILE_BYTES_MAX) : readBounded(file);
     const isRegular = (isStdin ? fs.fstatSync(0) : fs.statSync(file)).isFile();
+    const mayBeTruncated = !isRegular && !hasEndMarker(bytes);
+    if (mayBeTruncated && endsWithinLine(bytes)) return { declaration: [CUT_LINE], mayBeTruncated };
     return {
       declaration: parseDeclaration(bytes, skipsPasswords ? () => encodeUtf8('?') : readPassword),
-      mayBeTruncated: !isRegular && !hasEndMarker(bytes),
+      mayBeTruncated,
     };
   } catch (error) {
     return { declaration: [describeFileError(error)], mayBeTruncated: false };
@@ -49,6 +53,12 @@ function hasEndMarker(bytes: Uint8Array): boolean {
   const file = fileText(bytes);
   const text = file.ok ? file.text.trim() : '';
   return text.startsWith('{') || text.endsWith('\n...');
+}
+
+/** A shortened prefix would grant more access. */
+function endsWithinLine(bytes: Uint8Array): boolean {
+  const file = fileText(bytes);
+  return file.ok && /[^\n]$/.test(file.text.slice(-1));
 }
 
 /** Returns the names of the declared users, or the reason why the file is not valid YAML. */

@@ -54,11 +54,16 @@ export class Presence {
   poll(nowMs: number): void {
     if (nowMs < this.#announceMs) return;
     this.#announceMs = nowMs + ANNOUNCE_MS;
-    const { replica, transport, token, peerURLs } = this.#ports;
-    for (const { id, peerURLs: urls } of replica.machine.members) {
+    const { replica, transport, token } = this.#ports;
+    const { clusterId, memberId, machine } = replica;
+    // The peer's configuration has the registered URLs, which may be spelled differently.
+    const registered = machine.members.find(({ id }) => id === memberId)?.peerURLs ?? [];
+    const peerURLs = [...new Set([...this.#ports.peerURLs, ...registered])];
+    const request = { type: 'announce', token, peerURLs, clusterId } as const;
+    for (const { id, peerURLs: urls } of machine.members) {
       if (replica.isConnected(id) || this.#announcing.has(id)) continue;
       this.#announcing.add(id);
-      transport.send(urls, { type: 'announce', token, peerURLs }, STATUS_TIMEOUT_MS, () => {
+      transport.send(urls, request, STATUS_TIMEOUT_MS, () => {
         this.#announcing.delete(id);
       });
     }

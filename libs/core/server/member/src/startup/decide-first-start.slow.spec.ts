@@ -76,7 +76,19 @@ test('a directory that is reverted to before its first run does not follow the d
   expect(outcomesAfterWaiting(cluster, 3)).toEqual([WIPED]);
 });
 
-test("a wiped first member finds the members that were added later, as in kubeadm's cluster", () => {
+test('late members follow the decision if the list spells their URLs differently', () => {
+  const cluster = new JoinCluster(3);
+  cluster.route = (from) => (from.number === 1 ? 1 : null);
+  for (const number of [1, 2, 3])
+    start(cluster, [number], { advertisePeerURLs: [`http://alias:${number}`] });
+  cluster.until(() => cluster.host(1).member !== null);
+  cluster.advance(2_000);
+  cluster.route = () => 1;
+  cluster.untilVoting(1, 2, 3);
+});
+
+// The running members have the token "a". Those that `member add` configures have the default.
+test.each(['a', 'b'])('a wiped first member with the token %s finds later members', (token) => {
   const cluster = JoinCluster.running(1);
   for (const number of [2, 3]) cluster.start(number, { initial: [1, 2, 3] });
   cluster.untilVoting(2, 3);
@@ -84,6 +96,6 @@ test("a wiped first member finds the members that were added later, as in kubead
   for (const number of [2, 3]) cluster.crash(number);
   start(cluster, [2, 3], { initial: [1, 2, 3] });
   cluster.advance(1_000);
-  start(cluster, [1]);
+  start(cluster, [1], { token });
   expect(outcomesAfterWaiting(cluster, 1)).toEqual([WIPED]);
 });

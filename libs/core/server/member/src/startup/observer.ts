@@ -318,10 +318,11 @@ export class Observer {
     const ports = this.#ports;
     if (this.flags.autoJoin !== null) yield* this.listen();
     const { request, autoJoin, initialCluster } = this.flags;
+    const hasWaited = Boolean(this.joinRecord?.incarnation);
     const found: ConfiguredMembers | Unknown =
       request?.action === 'rejoin' && autoJoin === null
         ? { members: initialCluster, isComplete: true }
-        : yield* orUnknown<ConfiguredMembers>((done) => ports.resolve(done));
+        : yield* orUnknown<ConfiguredMembers>((done) => ports.resolve(done, hasWaited));
     const before = this.latest.configured;
     if (before === undefined || isUnknown(before) || !before.isComplete)
       this.#listeningMs = this.#nowMs;
@@ -337,7 +338,14 @@ export class Observer {
 
   /** Repeats a round whose replies may be older than a decision that this member has confirmed since. */
   *#queryContacts(confirms: boolean): Steps<ContactReply[] | undefined> {
-    const { joinToken: token, advertisePeerURLs: peerURLs } = this.flags;
+    const { joinToken: token, name, advertisePeerURLs } = this.flags;
+    const { configured } = this.#known;
+    const listed = configured && !isUnknown(configured) ? configured.members : [];
+    // A decision has the listed URLs, which may spell the same addresses differently.
+    const aliases = this.flags.autoJoin
+      ? []
+      : (listed.find((m) => m.name === name)?.peerURLs ?? []);
+    const peerURLs = [...new Set([...advertisePeerURLs, ...aliases])];
     if (this.contacts.all.length > 0 || awaitsAnnouncements(this.flags)) yield* this.listen();
     const request = { type: 'status', token, peerURLs, confirms } as const;
     const { confirmations } = this;

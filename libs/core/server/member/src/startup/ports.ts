@@ -67,8 +67,8 @@ export interface StartupPorts {
   listen(done: Done<void>): void;
   readonly transport: JoinTransport;
   queryPeer(url: string, timeoutMs: number, done: Done<PeerReport>): void;
-  /** Returns the members from the flags or from discovery. */
-  resolve(done: Done<ConfiguredMembers>): void;
+  /** Returns the members from the flags or discovery. With `hasWaited`, an unused incarnation is stored. */
+  resolve(done: Done<ConfiguredMembers>, hasWaited: boolean): void;
   /** Returns the member whose peer URLs lead to the same addresses as this member's. */
   findSelf(members: readonly KnownPeer[], done: Done<KnownPeer | undefined>): void;
   readBackups(done: Done<BackupFacts>): void;

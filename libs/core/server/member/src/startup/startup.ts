@@ -136,11 +136,12 @@ export class Startup {
   handle(request: JoinRequest, respond: (response: JoinResponse) => void): void {
     const observer = this.#observer;
     const rejection = checkToken(request, this.#flags.joinToken);
-    if (rejection !== null) return respond(rejection);
-    if (request.type === 'announce') {
+    // A member that was added later needs no token, so the cluster's ID counts too.
+    if (request.type === 'announce' && (rejection === null || this.#isNamed(request.clusterId))) {
       observer.contacts.learn(request.peerURLs);
       return respond({ type: 'ok' });
     }
+    if (rejection !== null) return respond(rejection);
     if (request.type !== 'status') return respond(wait('it is not the leader'));
     const decision = observer.data.type === 'empty' ? observer.joinRecord?.decision : null;
     if (decision) return respond({ type: 'bootstrapping', decision });
@@ -148,6 +149,10 @@ export class Startup {
     if (this.#isCreating) return respond(wait(`"${this.#flags.name}" is joining a cluster`));
     const own = consent({ ...observer.facts, ...observer.latest }, problemOf(observer.facts));
     respond(typeof own === 'string' ? wait(own) : own);
+  }
+
+  #isNamed(clusterId: bigint | undefined): boolean {
+    return clusterId !== undefined && this.#observer.contacts.named.includes(clusterId);
   }
 
   /** Returns the plan for the current facts. */

@@ -50,7 +50,7 @@ export type JoinRequest =
   /** `confirms` is set in the last round before a bootstrap decision. */
   | (RequestBase & { readonly type: 'status'; readonly confirms: boolean })
   /** A running member reports to a disconnected peer that their cluster exists. */
-  | (RequestBase & { readonly type: 'announce' })
+  | (RequestBase & { readonly type: 'announce'; readonly clusterId?: bigint | undefined })
   | AddRequest
   | PromoteRequest;
 
@@ -195,7 +195,7 @@ export const COMMITTED_SCHEMA = optional(
 
 const REQUEST_SCHEMA = union<JoinRequest>({
   status: object({ ...BASE, confirms: flag }),
-  announce: object(BASE),
+  announce: object({ ...BASE, clusterId: optional(id) }),
   add: object({
     ...BASE,
     clusterId: id,
