@@ -13,6 +13,7 @@ import {
   fileEncoding,
   truncateText,
 } from '@conclave/base';
+import { JsonBounds } from './json-bounds.js';
 
 export interface JsonValue {
   /** The line on which the value starts. */
@@ -192,6 +193,8 @@ declare class TextDecoder {
 
 /** Large enough for a 32 MiB key-value pair, base64-encoded or escaped. */
 export const LINE_BYTES_MAX = 256 * 1024 * 1024;
+/** A longer line is checked for NUL bytes before its end, which a device or a sparse file may not have. */
+const UNCHECKED_BYTES_MAX = 1024 * 1024;
 const LF = 10;
 const CR = 13;
 const BYTE_ORDER_MARK = '\ufeff';
@@ -206,13 +209,20 @@ export interface TextLine {
   readonly text: string;
 }
 
-/** Skips blank lines. Rejects with a `FileContentError` if a line is too long or not valid text. */
+/** Skips blank lines. Rejects with a `FileContentError` if a line exceeds a limit or is not valid text. */
 export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<TextLine, void> {
   let parts: Uint8Array[] = [];
   let pendingBytes = 0;
   let number = 0;
   let afterCr = false;
+  const bounds = new JsonBounds();
+  function check(bytes: Uint8Array): void {
+    const hasNul = pendingBytes > UNCHECKED_BYTES_MAX && bytes.includes(0);
+    const problem = hasNul ? CONTAINS_NUL : bounds.add(bytes);
+    if (problem !== null) throw invalid(number + 1, problem);
+  }
   function* finishLine(last: Uint8Array): Generator<TextLine> {
+    check(last);
     const text = decodeStrictUtf8(parts.length === 0 ? last : concatBytes([...parts, last]));
     parts = [];
     pendingBytes = 0;
@@ -235,6 +245,7 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
       }
       afterCr = byte === CR;
     }
+    check(chunk.subarray(start));
     pendingBytes += chunk.length - start;
     if (pendingBytes > LINE_BYTES_MAX) {
       throw new FileContentError(`line ${number + 1}: longer than the limit of 256 MiB`);

@@ -42,3 +42,9 @@ test('rejects an invalid descriptor set with a hint', () => {
     expect(() => new MessageTypes(file)).toThrow('protoc --descriptor_set_out');
   }
 });
+
+test('reads a descriptor set from a file, and refuses an oversized file unread', async () => {
+  const file = new Blob([toBinary(FileDescriptorSetSchema, SET)]);
+  expect((await MessageTypes.read(file)).names).not.toEqual([]);
+  await expect(MessageTypes.read({ size: 2 ** 26 + 1 } as Blob)).rejects.toThrow('64 MiB');
+});

@@ -6,6 +6,7 @@ import { type FileRegistry, createFileRegistry, fromBinary, toJson } from '@bufb
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
 import type { KubernetesValue } from '@conclave/diff-export';
 
+const FILE_BYTES_MAX = 64 * 1024 * 1024;
 /** Above these limits, the user must select the type. */
 const GUESS_BYTES_MAX = 64 * 1024;
 const GUESS_TYPES_MAX = 500;
@@ -13,6 +14,12 @@ const GUESS_TYPES_MAX = 500;
 export class MessageTypes {
   readonly names: readonly string[];
   readonly #registry: FileRegistry;
+
+  static async read(file: Blob): Promise<MessageTypes> {
+    if (file.size > FILE_BYTES_MAX)
+      throw new Error(`The file exceeds the limit of 64 MiB. ${DESCRIPTOR_HINT}`);
+    return new MessageTypes(new Uint8Array(await file.arrayBuffer()));
+  }
 
   /** Throws if the file is not a descriptor set with at least one message type. */
   constructor(file: Uint8Array) {

@@ -292,7 +292,7 @@ function DescriptorSetPicker({ isFirst }: { readonly isFirst: boolean }): VNode 
   const load = async (file: File): Promise<void> => {
     try {
       const { MessageTypes: Types } = await import('./protobuf-types.js');
-      types.value = new Types(new Uint8Array(await file.arrayBuffer()));
+      types.value = await Types.read(file);
       setProblem('');
     } catch (error) {
       setProblem((error as Error).message);
