@@ -27,6 +27,7 @@ test('runs every check and reports every problem', () => {
     ['star.ts', "export * from './clock.js';", 'list the names'],
     ['wide.ts', `// ${'x'.repeat(120)}`, '123 columns'],
     ['long.ts', '// A line.\n'.repeat(601), '601 lines'],
+    ['read.ts', 'export const key = readFileSync(file);', 'unbounded read'],
     ['note.ts', `// ${'TO'}${'DO'}: later`, 'to-do note'],
     ['utils.ts', 'export const x = 1;', 'generic name'],
     ['camelCase.ts', 'export const x = 1;', 'kebab-case'],

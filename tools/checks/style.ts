@@ -31,6 +31,33 @@ const PURITY_RULES: readonly LineRule[] = [
   [/\bset(Timeout|Interval|Immediate)\b/, 'timer in a pure package; use the Clock port'],
   [/\basync\s|\bawait\s|\bnew Promise\b|Promise</, 'promise in a pure package; use a callback'],
 ];
+/** The kernel's files are small. */
+const READ_RULE: LineRule = [
+  /(?:\breadFileSync|\.readFile|await readFile)\((?!['`]\/(?:proc|etc)\/)/,
+  "unbounded read; read a user's file with readSettingFile",
+];
+/** These read the kernel's files, or what a release has written, which must open at any size. */
+const UNBOUNDED_READERS = [
+  'tools/',
+  'apps/e2e/',
+  'libs/test-support/',
+  'libs/core/platform/storage/',
+  'libs/optional/migration/',
+  'libs/optional/backups/backup/src/backup-directory.ts',
+  'libs/optional/console/console-server/src/page-files.ts',
+  'libs/core/node/src/auth/member-revocations.ts',
+  'libs/core/node/src/auth/root-password-record.ts',
+  'libs/core/node/src/config/derived-identity.ts',
+  'libs/core/node/src/startup/data-directory.ts',
+  'libs/core/platform/process/src/memory/',
+  'libs/core/platform/telemetry/src/metrics/process-metrics.ts',
+  'apps/node/src/image-layout.ts',
+  'apps/cli/src/commands/certs/issued-serials.ts',
+  'apps/cli/src/commands/data/edit.ts',
+  'apps/cli/src/commands/recover/survey-member.ts',
+  'apps/cli/src/shared/container-memory.ts',
+  'apps/cli/src/shared/flags/parse-flags.ts',
+];
 
 export function checkStyle(root: string): string[] {
   const checkFolder = (folder: string, pure: boolean): string[] =>
@@ -56,13 +83,15 @@ function checkFile(file: string, text: string, pure: boolean): string[] {
   if (!isTest && lines.length > FILE_LINES_MAX) {
     report(1, `${lines.length} lines; the limit is ${FILE_LINES_MAX}`);
   }
+  const codeRules = [...LINE_RULES, ...(pure ? PURITY_RULES : [])];
+  if (!UNBOUNDED_READERS.some((start) => file.startsWith(start))) codeRules.push(READ_RULE);
   lines.forEach((line, i) => {
     const isComment = COMMENT_LINE.test(line);
     const columnsMax = isComment ? COMMENT_COLUMNS_MAX : COLUMNS_MAX;
     if (!isTest && line.length > columnsMax && !UNBREAKABLE_LINE.test(line)) {
       report(i + 1, `${line.length} columns; the limit is ${columnsMax}`);
     }
-    const rules = pure && !isTest && !isComment ? [...LINE_RULES, ...PURITY_RULES] : LINE_RULES;
+    const rules = isTest || isComment ? LINE_RULES : codeRules;
     for (const [pattern, problem] of rules) if (pattern.test(line)) report(i + 1, problem);
   });
   return problems;

@@ -1,6 +1,7 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Probe, SelfSignedSpec } from '@conclave/base';
+import { readSettingFile } from '@conclave/sockets';
 import { makeDirectoryDurablySync } from '@conclave/storage/files';
 import { createCertificate } from './certificate.js';
 import { readCertificate, writePair } from './pair-files.js';
@@ -38,7 +39,7 @@ export async function makeSelfSigned(
 
 function isValid({ certFile, keyFile }: SelfSignedSpec): boolean {
   if (!existsSync(certFile) || !existsSync(keyFile)) return false;
-  return readCertificate(readFileSync(certFile, 'utf8')).validTo.getTime() > Date.now();
+  return readCertificate(readSettingFile(certFile).toString()).validTo.getTime() > Date.now();
 }
 
 function hostOf(url: string): string[] {

@@ -148,6 +148,7 @@ test.each([
     'expand to too much',
     `x-0: &0 x${Array.from({ length: 40 }, (_, i) => `\nx-${i + 1}: &${i + 1} [*${i}, *${i}]`).join('')}`,
   ],
+  ['exceeds 16 MiB', '#'.repeat(2 ** 24 + 1)],
   ['too many entries', '\n'.repeat(600_001)],
 ])('a file is refused with "%s"', (problem, text) =>
   expect(parse(text)).toEqual([expect.stringContaining(problem)]),

@@ -14,6 +14,7 @@ import {
   toByteString,
 } from '@conclave/base';
 import { nearest } from '@conclave/process';
+import { SETTING_FILE_BYTES_MAX } from '@conclave/sockets';
 import { QUOTA_PREFIX_BYTES_MAX } from '@conclave/wire';
 import { Document, visit } from 'yaml';
 import { failureText } from '../../shared/subcommand/errors.js';
@@ -29,7 +30,7 @@ import {
   prefixRange,
   rangeId,
 } from './declaration.js';
-import { FILE_BYTES_MAX, readYaml } from './read-yaml.js';
+import { readYaml } from './read-yaml.js';
 
 /** Each key is read with a request, and `import` is meant for more. */
 export const KEYS_MAX = 10_000;
@@ -61,7 +62,8 @@ function parse(
   bytes: Uint8Array,
   readFile: (file: string) => Uint8Array,
 ): { declaration: Declaration; errors: string[] } | string {
-  if (bytes.length > FILE_BYTES_MAX) return 'the file exceeds 16 MiB';
+  // Standard input and exports do not come from `readSettingFile`.
+  if (bytes.length > SETTING_FILE_BYTES_MAX) return 'the file exceeds 16 MiB';
   const file = fileText(bytes);
   if (!file.ok) return file.reason;
   let root;

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type ByteString, encodeUtf8, toByteString } from '@conclave/base';
 import { plural } from '@conclave/diagnostics';
+import { SETTING_FILE_BYTES_MAX } from '@conclave/sockets';
 import type { KeyRange } from '../../shared/subcommand/key-selection.js';
 import type { NativeContext } from '../../shared/subcommand/native-command.js';
 import { keyPages } from '../data/key-pages.js';
@@ -9,7 +10,6 @@ import { readClusterState } from './cluster-state.js';
 import { KEYS_MAX, formatDeclaration, parseDeclaration } from './declaration-file.js';
 import { type Permission, ROOT } from './declaration.js';
 import { permissionText } from './plan-changes.js';
-import { FILE_BYTES_MAX } from './read-yaml.js';
 
 /** The cluster's own keys must not be created in another. */
 const RESERVED_PREFIX = '_conclave/';
@@ -72,7 +72,7 @@ async function readKeys(
         bytes += key.length + value.length;
       }
     }
-    if (keys.size > KEYS_MAX || bytes > FILE_BYTES_MAX)
+    if (keys.size > KEYS_MAX || bytes > SETTING_FILE_BYTES_MAX)
       throw new Error(`a file for apply holds at most ${KEYS_MAX} keys and 16 MiB; ${ADVICE}`);
   }
   if (omitted > 0)

@@ -2,14 +2,13 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { encodeUtf8, fileText } from '@conclave/base';
+import { SETTING_FILE_BYTES_MAX, readSettingFile } from '@conclave/sockets';
 import { isStandardInput } from '../../shared/input/file-argument.js';
 import { describeFileError } from '../../shared/subcommand/errors.js';
 import { readAllInput } from '../../shared/terminal/standard-input.js';
 import { parseDeclaration, parseUserNames } from './declaration-file.js';
 import type { Declaration } from './declaration.js';
-import { FILE_BYTES_MAX } from './read-yaml.js';
 
-const CHUNK_BYTES = 64 * 1024;
 /** What a shell substitutes for `<(…)`. */
 const DESCRIPTOR_PATH = /^\/(dev|proc\/self)\/fd\//;
 const CUT_LINE =
@@ -26,16 +25,9 @@ export interface DeclarationInput {
 export function readDeclaration(file: string, { skipsPasswords = false } = {}): DeclarationInput {
   const isStdin = isStandardInput(file);
   const directory = isStdin || DESCRIPTOR_PATH.test(file) ? '.' : path.dirname(file);
-  // Several users can share a password file, which may be a pipe too.
-  const passwords = new Map<string, Uint8Array>();
-  const readPassword = (name: string): Uint8Array => {
-    const resolved = path.resolve(directory, name);
-    const bytes = passwords.get(resolved) ?? readBounded(resolved);
-    passwords.set(resolved, bytes);
-    return bytes;
-  };
+  const readPassword = (name: string): Uint8Array => readSettingFile(path.resolve(directory, name));
   try {
-    const bytes = isStdin ? readAllInput(FILE_BYTES_MAX) : readBounded(file);
+    const bytes = isStdin ? readAllInput(SETTING_FILE_BYTES_MAX) : readSettingFile(file);
     const isRegular = (isStdin ? fs.fstatSync(0) : fs.statSync(file)).isFile();
     const mayBeTruncated = !isRegular && !hasEndMarker(bytes);
     if (mayBeTruncated && endsWithinLine(bytes)) return { declaration: [CUT_LINE], mayBeTruncated };
@@ -63,22 +55,5 @@ function endsWithinLine(bytes: Uint8Array): boolean {
 
 /** Returns the names of the declared users, or the reason why the file is not valid YAML. */
 export function readUserNames(file: string): Set<string> | string {
-  return fs.existsSync(file) ? parseUserNames(readBounded(file)) : new Set();
-}
-
-/** Stops soon after `FILE_BYTES_MAX`, because a pipe has no size to check in advance. */
-function readBounded(file: string): Uint8Array {
-  const descriptor = fs.openSync(file, 'r');
-  try {
-    const [chunks, buffer] = [[] as Buffer[], Buffer.alloc(CHUNK_BYTES)];
-    for (let size = 0; size <= FILE_BYTES_MAX;) {
-      const count = fs.readSync(descriptor, buffer);
-      if (count === 0) break;
-      chunks.push(Buffer.from(buffer.subarray(0, count)));
-      size += count;
-    }
-    return Buffer.concat(chunks);
-  } finally {
-    fs.closeSync(descriptor);
-  }
+  return fs.existsSync(file) ? parseUserNames(readSettingFile(file)) : new Set();
 }

@@ -9,9 +9,10 @@
  * ca.key matches a certificate in ca.crt at all times, so the other `certs` commands work throughout.
  */
 import { X509Certificate, createPrivateKey } from 'node:crypto';
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type CertificatePair, writeFileAtomically } from '@conclave/certs';
+import { readSettingFile } from '@conclave/sockets';
 import { makeDirectoryDurablySync, removeDurablySync } from '@conclave/storage/files';
 import type { CommandCall } from '../../shared/command.js';
 import { readFlags } from '../../shared/flags/parse-flags.js';
@@ -143,11 +144,11 @@ function writeTrusted(directory: string, cas: readonly string[]): string {
 function copyPairs(directory: string, archive: string): void {
   makeDirectoryDurablySync(archive, 0o700);
   for (const name of readdirSync(directory).filter((file) => /\.(crt|key)$/.test(file))) {
-    writeFileAtomically(join(archive, name), readFileSync(join(directory, name)), PRIVATE);
+    writeFileAtomically(join(archive, name), readSettingFile(join(directory, name)), PRIVATE);
   }
 }
 
 function isSignedBy(file: string, ca: string): boolean {
   const { publicKey } = new X509Certificate(ca);
-  return existsSync(file) && new X509Certificate(readFileSync(file)).verify(publicKey);
+  return existsSync(file) && new X509Certificate(readSettingFile(file)).verify(publicKey);
 }

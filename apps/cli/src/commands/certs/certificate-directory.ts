@@ -13,7 +13,7 @@
  * because that port grants full access and user certificates come from the same CA.
  */
 import { X509Certificate, createPrivateKey } from 'node:crypto';
-import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import {
@@ -29,7 +29,7 @@ import {
   writeFileAtomically,
   writePair,
 } from '@conclave/certs';
-import { PEER_NAME, readPemFile } from '@conclave/sockets';
+import { PEER_NAME, readPemFile, readSettingFile } from '@conclave/sockets';
 import { makeDirectoryDurablySync, removeDurablySync } from '@conclave/storage/files';
 import { issuedSerials, recordSerial } from './issued-serials.js';
 
@@ -152,7 +152,7 @@ export function createAuthority(): Promise<CertificatePair> {
 /** Returns the certificates in ca.crt, in PEM format. */
 export function casIn(directory: string): string[] {
   const file = filesOf(directory, 'ca').certFile;
-  return existsSync(file) ? (readFileSync(file, 'utf8').match(CERTIFICATES) ?? []) : [];
+  return existsSync(file) ? (readSettingFile(file).toString().match(CERTIFICATES) ?? []) : [];
 }
 
 /** Reissues the certificates with new keys and the existing CA, and adds `options.users`. */
@@ -190,7 +190,7 @@ export function readCa({ certFile, keyFile }: PairFiles): CertificatePair {
 }
 
 function hostsIn(file: string): readonly string[] {
-  if (existsSync(file)) return readCertificate(readFileSync(file, 'utf8')).hosts;
+  if (existsSync(file)) return readCertificate(readSettingFile(file).toString()).hosts;
   throw new CertificateError(`${file} not found, so the hostnames are unknown; pass --hosts`);
 }
 
@@ -219,7 +219,7 @@ async function sign(
     if (!request.isServer) recordReplaced(directory, request.subject.commonName, files.certFile);
     writePair(files, await createCertificate(request, ca));
   }
-  const member = readFileSync(filesOf(directory, 'member').certFile, 'utf8');
+  const member = readSettingFile(filesOf(directory, 'member').certFile).toString();
   return { directory, users, validTo: readCertificate(member).validTo };
 }
 
@@ -326,7 +326,7 @@ async function revocationsIn(directory: string): Promise<readonly Revocation[]> 
   const file = listIn(directory);
   if (!existsSync(file)) return [];
   try {
-    return await readRevocationList(readFileSync(file, 'utf8'));
+    return await readRevocationList(readSettingFile(file).toString());
   } catch (error) {
     const advice = 'restore the revocation list that the members use';
     throw new CertificateError(`${file}: ${(error as Error).message}; ${advice}`);
@@ -365,7 +365,7 @@ function serialOf(directory: string, name: string): string {
 
 function certificateIn(file: string): X509Certificate {
   try {
-    return new X509Certificate(readFileSync(file));
+    return new X509Certificate(readSettingFile(file));
   } catch (error) {
     throw new CertificateError(`${file}: ${(error as Error).message}`);
   }

@@ -6,7 +6,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { X509Certificate, createPrivateKey, randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { shellWord } from '@conclave/base';
 import {
@@ -15,7 +15,7 @@ import {
   writeFileAtomically,
   writeFiles,
 } from '@conclave/certs';
-import { readPemFile } from '@conclave/sockets';
+import { readPemFile, readSettingFile } from '@conclave/sockets';
 import { makeDirectoryDurablySync } from '@conclave/storage/files';
 import type { CommandCall } from '../../shared/command.js';
 import { readFlags } from '../../shared/flags/parse-flags.js';
@@ -75,7 +75,7 @@ async function install({ args, out }: CommandCall): Promise<void> {
   const ca = readPemFile(filesOf(source, 'ca').certFile, 'certificate');
   const pairs = names.map((name) => ({ name, pair: readPair(source, name) }));
   const uid = names.some(isServer) ? userIdOf(flags.text('owner')) : null;
-  const list = existsSync(listIn(source)) ? readFileSync(listIn(source)) : null;
+  const list = existsSync(listIn(source)) ? readSettingFile(listIn(source)) : null;
   for (const name of names) requireValidCertificate(source, name);
   if (!flags.bool('replace-ca')) requireInstalledCas(source, target, names);
   requireOthersValid(source, target, others.filter(isServer));
@@ -105,13 +105,13 @@ async function install({ args, out }: CommandCall): Promise<void> {
   }
   for (const name of others) {
     const [from, to] = [filesOf(source, name).certFile, filesOf(target, name).certFile];
-    if (existsSync(from) && readFileSync(from).equals(readFileSync(to))) continue;
+    if (existsSync(from) && readSettingFile(from).equals(readSettingFile(to))) continue;
     out.line(`Did not replace ${to}; to update every certificate on this host, omit the names`);
   }
   // The revocation list applies to all servers on the host.
   for (const name of [...names, ...(list === null ? [] : others.filter(isServer))]) {
     const [file, settings] = [join(target, `${name}.env`), environmentOf(target, name)];
-    const hasChanged = installed.includes(name) && readFileSync(file, 'utf8') !== settings;
+    const hasChanged = installed.includes(name) && readSettingFile(file).toString() !== settings;
     writeFileAtomically(file, settings, PUBLIC);
     if (hasChanged && isServer(name))
       out.line(`${file} has changed; restart that server to apply it`);

@@ -4,9 +4,10 @@
  * only with `--list-only`.
  */
 import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { formatCount } from '@conclave/base';
+import { readSettingFile } from '@conclave/sockets';
 import { AuthService, CERTIFICATE_IN_USE } from '@conclave/wire';
 import type { CommandCall, Environment } from '../../shared/command.js';
 import { readConnection, settingOf } from '../../shared/connection/connection-settings.js';
@@ -94,7 +95,7 @@ function connect(directory: string, flags: Flags, environment: Environment): End
 }
 
 function isIssuedIn(directory: string, certFile: string): boolean {
-  const certificate = new X509Certificate(readFileSync(certFile));
+  const certificate = new X509Certificate(readSettingFile(certFile));
   return casIn(directory).some((ca) => certificate.verify(new X509Certificate(ca).publicKey));
 }
 

@@ -1,11 +1,11 @@
 /** The checks that `certs install` runs before it writes anything. Each throws a `CertificateError`. */
 import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { shellWord } from '@conclave/base';
 import { lostRevocations } from '@conclave/certs';
-import { parseAnchors, verifyIssuers, verifyLeaf } from '@conclave/sockets';
+import { parseAnchors, readSettingFile, verifyIssuers, verifyLeaf } from '@conclave/sockets';
 import { CertificateError, casIn, filesOf, isServer, listIn } from './certificate-directory.js';
 
 export function requireFiles(source: string, names: readonly string[]): void {
@@ -35,7 +35,7 @@ function verificationError(
   trusted: string,
 ): VerificationError | null {
   const { certFile } = filesOf(source, name);
-  const [leaf, ...intermediates] = parseAnchors([readFileSync(certFile)]);
+  const [leaf, ...intermediates] = parseAnchors([readSettingFile(certFile)]);
   if (leaf === undefined) return { message: `${certFile} is malformed`, isOutOfDate: false };
   const purpose = isServer(name) ? 'server' : 'client';
   try {
@@ -122,12 +122,14 @@ export function requireOthersValid(
 export async function requireInstalledRevocations(source: string, target: string): Promise<void> {
   const [from, to] = [listIn(source), listIn(target)];
   if (!existsSync(from) || !existsSync(to)) return;
-  const [serial] = await lostRevocations(readFileSync(to), readFileSync(from), casIn(source)).catch(
-    (error: Error) => {
-      const advice = 'restore the damaged file. Nothing was changed';
-      throw new CertificateError(`cannot compare ${from} with ${to}: ${error.message}; ${advice}`);
-    },
-  );
+  const [serial] = await lostRevocations(
+    readSettingFile(to),
+    readSettingFile(from),
+    casIn(source),
+  ).catch((error: Error) => {
+    const advice = 'restore the damaged file. Nothing was changed';
+    throw new CertificateError(`cannot compare ${from} with ${to}: ${error.message}; ${advice}`);
+  });
   if (serial === undefined) return;
   throw new CertificateError(
     `${from} lacks serial ${serial}, which ${to} revokes; copy the latest list, or during a CA rotation, ` +

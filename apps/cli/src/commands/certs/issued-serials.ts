@@ -7,6 +7,7 @@ import { X509Certificate, createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeFileAtomically } from '@conclave/certs';
+import { readSettingFile } from '@conclave/sockets';
 import { REVOCATIONS_FILE, type Revocations } from '@conclave/wire';
 import { readUserNames } from '../apply/read-declaration.js';
 
@@ -86,7 +87,9 @@ function declaresUser(access: string, user: string): boolean {
   // The argument may be a certificate file instead of a user.
   if (statSync(user, { throwIfNoEntry: false })?.isFile()) return false;
   // A revocation is urgent, and the lookup only detects a mistyped name, so any key of that name suffices.
-  const text = ` ${readFileSync(access, 'utf8')}`.replace(/["']/g, '').replace(/[\s{,]/g, ' ');
+  const text = ` ${readSettingFile(access).toString()}`
+    .replace(/["']/g, '')
+    .replace(/[\s{,]/g, ' ');
   if (text.includes(` ${user}:`)) return true;
   throw new Error(`cannot look up the user ${user} in ${access}: ${names}; correct the file`);
 }

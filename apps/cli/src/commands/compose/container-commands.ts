@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mountSource } from '@conclave/process';
+import { readSettingFile } from '@conclave/sockets';
 import type { Environment } from '../../shared/command.js';
 import { UsageError, withFileErrors } from '../../shared/subcommand/errors.js';
 import { argumentsMax, rowOf } from '../../shared/subcommand/unused-arguments.js';
@@ -53,7 +54,7 @@ export const composeCredentials = withFileErrors(
 
 function waitForQuorum(environment: Environment): number {
   const { name, advertisePeerURLs } = readMemberConfig(null, environment);
-  const script = readFileSync(join(deployDirectory(), 'wait-for-quorum.js'), 'utf8');
+  const script = readSettingFile(join(deployDirectory(), 'wait-for-quorum.js')).toString();
   const args = ['-e', script, name, advertisePeerURLs[0] ?? ''];
   return spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;
 }

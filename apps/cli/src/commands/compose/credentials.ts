@@ -1,7 +1,8 @@
 /** `compose credentials`: writes the files with which one service connects as its user. */
-import { chownSync, existsSync, readFileSync, statSync } from 'node:fs';
+import { chownSync, existsSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { readCertificate, writeFileAtomically, writeFiles } from '@conclave/certs';
+import { readSettingFile } from '@conclave/sockets';
 import { type FileAccess, removeDurablySync } from '@conclave/storage/files';
 import { readFlags } from '../../shared/flags/parse-flags.js';
 import { UsageError, orUsageError } from '../../shared/subcommand/errors.js';
@@ -65,7 +66,7 @@ export async function writeCredentials(
   const warning = checkDeclared(user, access, certFile);
   recordSerials(pki, [readIfExists(certFile), certificate]);
   const secretAccess = prepareSecrets(uid, target, resolve(dirname(access)));
-  writeFor(uid, join(target, 'ca.crt'), readFileSync(filesOf(pki, 'ca').certFile), 0o644);
+  writeFor(uid, join(target, 'ca.crt'), readSettingFile(filesOf(pki, 'ca').certFile), 0o644);
   writeFiles([
     { file: join(target, 'user.key'), content: key, access: secretAccess },
     { file: certFile, content: certificate, access: accessFor(uid, 0o644) },
@@ -119,7 +120,7 @@ function checkDeclared(user: string, access: string, certFile: string): string {
       ? `cannot look up the user ${user} in ${access}: ${names}`
       : `${access} does not declare the user ${user}`;
   const current = existsSync(certFile)
-    ? readCertificate(readFileSync(certFile, 'utf8')).subject.commonName
+    ? readCertificate(readSettingFile(certFile).toString()).subject.commonName
     : user;
   if (current === user)
     return `\nwarning: ${problem}; check the name with \`conclavectl user list\``;

@@ -1,10 +1,11 @@
 /** The files that the Compose subcommands share. */
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { secretText } from '@conclave/base';
 import { writeFileAtomically } from '@conclave/certs';
 import { mountSource } from '@conclave/process';
+import { readSettingFile } from '@conclave/sockets';
 import type { FileAccess } from '@conclave/storage/files';
 
 /** The user that the servers run as. */
@@ -28,14 +29,14 @@ export function newSecret(): string {
 
 /** Removes a byte order mark and surrounding white space, and rejects an empty file. */
 export function readSecret(file: string): string {
-  const secret = secretText(readFileSync(file));
+  const secret = secretText(readSettingFile(file));
   if (!secret.ok) throw new Error(`${file}: ${secret.reason}`);
   if (secret.text.trim() === '') throw new Error(`${file} is empty`);
   return secret.text.trim();
 }
 
 export function readIfExists(file: string): string {
-  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+  return existsSync(file) ? readSettingFile(file).toString() : '';
 }
 
 /** Only root can give a file away, so any other caller remains its owner. */

@@ -2,10 +2,11 @@
  * `compose setup-host`, which runs before every start of deploy/three-hosts/compose.yml. It reads the copied
  * directory as root, and gives each server only its own certificate and secrets, in its own volume.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { readBackupKey } from '@conclave/backup';
 import { splitDiscoveryUrls } from '@conclave/process';
+import { readSettingFile } from '@conclave/sockets';
 import { makeDirectoryDurablySync } from '@conclave/storage/files';
 import { writeFiles } from '@conclave/certs';
 import type { Environment } from '../../shared/command.js';
@@ -58,7 +59,7 @@ export async function setUpHost(
   for (const [volume, [server, uid]] of Object.entries(VOLUMES)) {
     const { certificate, key } = await serverPair(pki, server, address);
     files.push(
-      [uid, `${volume}/ca.crt`, readFileSync(filesOf(pki, 'ca').certFile)],
+      [uid, `${volume}/ca.crt`, readSettingFile(filesOf(pki, 'ca').certFile)],
       [uid, `${volume}/own.key`, key],
       [uid, `${volume}/own.crt`, certificate],
     );
@@ -74,7 +75,7 @@ export async function setUpHost(
   if (environment['BACKUP_KEY']) {
     const file = join(project, environment['BACKUP_KEY']);
     readBackupKey(file);
-    files.push([SERVER_UID, 'member/backup-key', readFileSync(file)]);
+    files.push([SERVER_UID, 'member/backup-key', readSettingFile(file)]);
   }
   for (const [, file] of files) makeDirectoryDurablySync(join(volumes, file, '..'));
   writeFiles(
@@ -97,7 +98,7 @@ async function accessFiles(project: string): Promise<VolumeFile[]> {
   ];
   const copy = (name: string): Buffer => {
     const file = resolve(project, name);
-    const [inProject, bytes] = [relative(project, file), readFileSync(file)];
+    const [inProject, bytes] = [relative(project, file), readSettingFile(file)];
     if (!inProject.startsWith('..'))
       files.push([SERVER_UID, join(ACCESS_DIRECTORY, inProject), bytes]);
     return bytes;

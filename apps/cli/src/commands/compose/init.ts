@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { join, resolve } from 'node:path';
 import { isRemovedWithContainer } from '@conclave/process';
+import { readSettingFile } from '@conclave/sockets';
 import {
   makeDirectoryDurablySync,
   renameDurablySync,
@@ -93,7 +94,7 @@ export async function initDeployment(options: InitOptions, deploy: string): Prom
 function copyDurably(from: string, to: string): void {
   const source = fs.statSync(from);
   const mode = source.mode & 0o777;
-  if (!source.isDirectory()) return writeFileDurablySync(to, fs.readFileSync(from), { mode });
+  if (!source.isDirectory()) return writeFileDurablySync(to, readSettingFile(from), { mode });
   makeDirectoryDurablySync(to);
   for (const name of fs.readdirSync(from)) copyDurably(join(from, name), join(to, name));
   fs.chmodSync(to, mode);

@@ -1,7 +1,8 @@
 /** Obtains certificates from a directory of `certs init`, which may lack the CA's key. */
 import { X509Certificate, createPrivateKey } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { type CertificatePair, createCertificate, readCertificate } from '@conclave/certs';
+import { readSettingFile } from '@conclave/sockets';
 import { type Server, filesOf, readCa, userSpec } from '../certs/certificate-directory.js';
 import { requireValidCertificate } from '../certs/install-checks.js';
 
@@ -13,7 +14,7 @@ export async function serverPair(
   server: Server,
   address: string,
 ): Promise<CertificatePair> {
-  const spec = readCertificate(readFileSync(filesOf(pki, server).certFile, 'utf8'));
+  const spec = readCertificate(readSettingFile(filesOf(pki, server).certFile).toString());
   const hosts = [...new Set([...spec.hosts, address])];
   if (holdsCaKey(pki)) {
     return createCertificate({ ...spec, hosts, days: DAYS }, readCa(filesOf(pki, 'ca')));
@@ -41,7 +42,10 @@ export function holdsCaKey(pki: string): boolean {
 export function issuedPair(pki: string, name: string): CertificatePair {
   requireValidCertificate(pki, name);
   const { certFile, keyFile } = filesOf(pki, name);
-  const [certificate, key] = [readFileSync(certFile, 'utf8'), readFileSync(keyFile, 'utf8')];
+  const [certificate, key] = [
+    readSettingFile(certFile).toString(),
+    readSettingFile(keyFile).toString(),
+  ];
   if (new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key)))
     return { certificate, key };
   throw new Error(`${keyFile} does not match ${certFile}; copy both again`);

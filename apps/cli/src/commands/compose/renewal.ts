@@ -18,6 +18,7 @@ import {
   writeFileAtomically,
   writePair,
 } from '@conclave/certs';
+import { readOpenSettingFile } from '@conclave/sockets';
 import { failureText } from '../../shared/subcommand/errors.js';
 import { SERVERS, casIn, filesOf, readCa } from '../certs/certificate-directory.js';
 import { serialOf } from '../certs/issued-serials.js';
@@ -129,7 +130,7 @@ function readUnlinked(file: string): string {
   const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
   const fd = fs.openSync(file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   try {
-    return fs.readFileSync(fd, 'utf8');
+    return readOpenSettingFile(fd, file).toString();
   } finally {
     fs.closeSync(fd);
   }

@@ -6,6 +6,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { type FileContent, writeFileAtomically, writeFiles } from '@conclave/certs';
+import { readSettingFile } from '@conclave/sockets';
 import { removeDurablySync } from '@conclave/storage/files';
 import type { Environment } from '../../shared/command.js';
 import { orUsageError } from '../../shared/subcommand/errors.js';
@@ -32,7 +33,7 @@ export async function renewStackCertificates(root: string, env: Environment): Pr
   await renewRevocations(authority, options.days);
   const copies: FileContent[] = [];
   const copy = (name: string, volume: string, newName = name): void => {
-    const content = fs.readFileSync(join(authority, name));
+    const content = readSettingFile(join(authority, name));
     copies.push({ file: join(root, volume, newName), content, access: { mode: 0o600 } });
   };
   for (const server of Object.keys(SERVERS)) {
@@ -58,7 +59,7 @@ export async function beginStage(
   rotate: () => Promise<number>,
 ): Promise<number> {
   const file = join(authority, 'deploying');
-  const pending = fs.existsSync(file) ? fs.readFileSync(file, 'utf8').trim() : '';
+  const pending = fs.existsSync(file) ? readSettingFile(file).toString().trim() : '';
   if (pending !== '' && pending !== stage) {
     throw new Error(
       `the previous stage did not finish; run: sh deploy/stack.sh rotate-ca ${pending}`,

@@ -15,6 +15,7 @@
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { publicationRefusal } from '@conclave/process';
+import { readSettingFile } from '@conclave/sockets';
 import { makeDirectoryDurablySync } from '@conclave/storage/files';
 import type { Environment } from '../../shared/command.js';
 import { failureText } from '../../shared/subcommand/errors.js';
@@ -107,7 +108,7 @@ function shareWithGateways({ stack, gatewayDefaults }: StackPaths, isNew: boolea
   const [token, copy] = [join(stack, 'discovery-token'), join(gatewayDefaults, 'discovery-token')];
   // Either volume restores the other's token, so that all servers use the same one.
   const [from, to] = fs.existsSync(token) ? [token, copy] : [copy, token];
-  if (fs.existsSync(from)) writeFor(SERVER_UID, to, fs.readFileSync(from));
+  if (fs.existsSync(from)) writeFor(SERVER_UID, to, readSettingFile(from));
 }
 
 /**
@@ -123,7 +124,7 @@ function checkProjectName({ project, hostPaths }: StackPaths, name: string): str
       .replace(/^[_-]+/, '');
   if (name === '' || !hostPaths.some((path) => nameOf(path) === name)) return [];
   const file = join(project, PROJECT_RECORD);
-  const recorded = fs.existsSync(file) ? fs.readFileSync(file, 'utf8').trim() : '';
+  const recorded = fs.existsSync(file) ? readSettingFile(file).toString().trim() : '';
   if (recorded === name) return [];
   if (recorded !== '') {
     throw new Error(
@@ -160,7 +161,7 @@ function checkVariables({ project }: StackPaths, env: Environment): string[] {
     ...(env['IS_SECURE'] ? ['deploy/secure.yml'] : []),
   ]
     .map((name) => join(project, name))
-    .flatMap((file) => (fs.existsSync(file) ? fs.readFileSync(file, 'utf8').split('\n') : []))
+    .flatMap((file) => (fs.existsSync(file) ? readSettingFile(file).toString().split('\n') : []))
     .map((line) => line.trim());
   return Object.keys(env).flatMap((variable) => {
     if (!/^(CONCLAVE|ETCD)_/.test(variable)) return [];

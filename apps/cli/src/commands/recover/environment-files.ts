@@ -1,6 +1,7 @@
 /** Reads the files that a systemd unit names in `EnvironmentFile=`. See systemd.exec(5). */
-import { readFileSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { readSettingFile } from '@conclave/sockets';
 
 /** Quotes are special only before the first unquoted character. A backslash continues a line. */
 const ASSIGNMENT =
@@ -10,7 +11,7 @@ const QUOTED = /"(?:\\[^]|[^"\\])*"|'[^']*'/g;
 /** Returns the assignments in order. Throws if this user cannot read a file that systemd can. */
 export function readEnvironmentFiles(pattern: string, isOptional: boolean): [string, string][] {
   const texts = expand(pattern).flatMap((file) =>
-    unlessMissing(() => [readFileSync(file, 'utf8')]),
+    unlessMissing(() => [readSettingFile(file).toString()]),
   );
   if (texts.length === 0 && !isOptional)
     throw new Error(`the unit's environment file ${pattern} does not exist`);

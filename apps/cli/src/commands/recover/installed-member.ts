@@ -4,13 +4,13 @@
  * Invariant: a file's existence selects no deployment. kubeadm's manifest may run Kubernetes' own etcd, and
  * the package that provides `conclavectl` installs a unit that may be unused.
  */
-import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { ACCESS_LOG_FLAGS } from '@conclave/access-log';
 import { SYSTEMD_UNIT } from '@conclave/diagnostics';
 import { FEED_FLAGS } from '@conclave/feed';
 import { readNodeSettings } from '@conclave/node';
-import { type Settings, defineFlags } from '@conclave/process';
+import { type Settings, defineFlags, parseYamlDocuments } from '@conclave/process';
+import { SETTING_FILE_BYTES_MAX, readSettingFile } from '@conclave/sockets';
 import {
   RequestFiles,
   findPreviousData,
@@ -18,7 +18,6 @@ import {
   holdsMember,
   readRemainingFilesSync,
 } from '@conclave/storage';
-import { parse as parseYaml } from 'yaml';
 import { UsageError } from '../../shared/subcommand/errors.js';
 import { type UnitSettings, readUnit } from './systemd-unit.js';
 
@@ -61,8 +60,8 @@ interface StaticPod {
 
 /** kubeadm mounts the data and the certificates at their paths on the host. */
 function podMember(file: string): InstalledMember {
-  // A pretty error quotes the lines around it, and a variable there may be a password.
-  const pod = parseYaml(fs.readFileSync(file, 'utf8'), { prettyErrors: false }) as StaticPod | null;
+  const { first } = parseYamlDocuments(readSettingFile(file).toString(), SETTING_FILE_BYTES_MAX);
+  const pod = first.toJS() as StaticPod | null;
   const { image = '', command = [], args = [], env = [] } = pod?.spec?.containers?.[0] ?? {};
   if (command.length + args.length === 0)
     throw new Error(`${file} has no container with flags; add -- and the member's flags`);

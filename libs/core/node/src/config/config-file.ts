@@ -17,10 +17,14 @@ import {
   isTypo,
   nearest,
   obsoleteFlagWarning,
+  parseYamlDocuments,
   withLogFormat,
 } from '@conclave/process';
-import { LineCounter, isMap, isScalar, isSeq, parseAllDocuments } from 'yaml';
+import { type Document, type LineCounter, isMap, isScalar, isSeq } from 'yaml';
 import { ALIASES, DEFAULT_FLAGS, FLAG_TABLE, type NodeFlag, OBSOLETE } from './flag-table.js';
+
+/** etcd's sample file has 5 KiB. */
+export const CONFIG_FILE_BYTES_MAX = 1024 * 1024;
 
 /** Maps the keys in sections to flags. */
 const SECTION_KEYS: ReadonlyMap<string, NodeFlag['name']> = new Map([
@@ -232,30 +236,29 @@ function defaultAdvertiseClientUrls(settings: Map<string, string>, warnings: str
 
 /** Returns an error message for invalid YAML, or if the first document is not a mapping. */
 function parseYaml(text: string): YamlFile | string {
-  const lineCounter = new LineCounter();
-  // The library's own warnings quote the file.
-  const documents = parseAllDocuments(text, {
-    merge: true,
-    uniqueKeys: false,
-    lineCounter,
-    logLevel: 'error',
-  });
-  const [first] = documents;
-  const [problem] = first?.errors ?? [];
-  if (problem !== undefined) {
-    const { line, col } = lineCounter.linePos(problem.pos[0]);
-    return `cannot parse the config file: line ${line}, column ${col}: ${describeYamlError(problem.code)}`;
-  }
   try {
-    const mapping: unknown = first?.toJS() ?? {};
+    const { first, others, lines } = parseYamlDocuments(text, CONFIG_FILE_BYTES_MAX, {
+      merge: true,
+    });
+    const mapping = valueOf(first) ?? {};
     if (!isMapping(mapping))
       return 'the config file must contain a mapping of flag names to values';
-    const keys = documents.flatMap((one, i) => [
-      ...writtenKeys(one.contents, i === 0, lineCounter),
+    const keys = [first, ...others].flatMap((one) => [
+      ...writtenKeys(one.contents, one === first, lines),
     ]);
     return { mapping, keys };
+  } catch (error) {
+    return `cannot parse the config file: ${(error as Error).message}`;
+  }
+}
+
+/** `parseYamlDocuments` has already limited the aliases. */
+function valueOf(document: Document): unknown {
+  try {
+    return document.toJS({ maxAliasCount: -1 });
   } catch {
-    return `cannot parse the config file: ${describeYamlError('BAD_ALIAS')}`;
+    // The library's message may quote the file.
+    throw new Error(describeYamlError('BAD_ALIAS'));
   }
 }
 
@@ -292,7 +295,7 @@ function isSection(path: string): boolean {
   return false;
 }
 
-/** An alias can make a mapping contain itself. */
+/** The deepest keys are those of `discovery-config.client.secure`. */
 const DEPTH_MAX = 4;
 
 /** Yields each lowercased key with its value, as `section.key` in a mapping that `enters` accepts. */

@@ -109,7 +109,6 @@ test.each<Input>([
     args: ['--peer-skip-client-san-verification', '--tls-min-version=TLS1.2'],
   },
   { file: 'x: &tls {cert-file: c, key-file: k}\npeer-transport-security: *tls' },
-  { file: 'x: &self {again: *self}' },
   { args: ['--backup-key-file=k', '--backup-url=file:///b'] },
   { args: ['--backup-dir=d', '--backup-url=file:///b'] },
   { args: ['--discovery-token=t', '--discovery-endpoints=d:1', '--discovery-cacert=ca'] },

@@ -21,9 +21,9 @@ import {
   withLogFormat,
   withoutSecrets,
 } from '@conclave/process';
-import { readSettingFile } from '@conclave/sockets';
+import { FileTooLargeError, readSettingFile } from '@conclave/sockets';
 import { holdsMember } from '@conclave/storage';
-import { configFileKey, parseConfigFile } from './config-file.js';
+import { CONFIG_FILE_BYTES_MAX, configFileKey, parseConfigFile } from './config-file.js';
 import { COMMON_FLAGS, FLAG_TABLE, flagGroups } from './flag-table.js';
 import { type NodeConfig, buildConfig } from './node-config.js';
 
@@ -128,9 +128,10 @@ function besideFile(
 
 function readFile(file: string, table: ServerFlagTable): SettingsResult {
   try {
-    return parseConfigFile(readSettingFile(file), table);
+    return parseConfigFile(readSettingFile(file, CONFIG_FILE_BYTES_MAX), table);
   } catch (error) {
     const text = `cannot read the config file: ${(error as Error).message}`;
+    if (error instanceof FileTooLargeError) return configError(text, 1);
     return { ...configError(text, 1), isTransient: true };
   }
 }

@@ -77,6 +77,7 @@ export { publicationRefusal } from './config/stack-publication.js';
 export { withStackToken } from './config/stack-token.js';
 export { CHECK_SETTINGS_VARIABLE, type ProcessLifecycle, earlyLogger } from './lifecycle.js';
 export { enableNativeCrc32c } from './native-crc32c.js';
+export { parseYamlDocuments, yamlErrorAt } from './config/yaml-documents.js';
 export { hardLimits } from './memory/hard-limits.js';
 export { gatewayCapacity, memberCapacity } from './memory/memory-capacity.js';
 export { anonymousBytes, loadLimit } from './memory/load-limit.js';

@@ -26,7 +26,12 @@ export { checkPemFile, readPemFile } from './x509/pem-file.js';
 export { clientOriginOf } from './client-origin.js';
 export { createInputScheduler } from './system-input.js';
 export { identify, identityOf, remoteIp } from './peer-identity.js';
-export { readSettingFile } from './setting-file.js';
+export {
+  FileTooLargeError,
+  SETTING_FILE_BYTES_MAX,
+  readOpenSettingFile,
+  readSettingFile,
+} from './setting-file.js';
 export { resolveSrv } from './resolve-srv.js';
 export { defaultCertificates, trustHostStore } from './tls/host-store.js';
 export { Tls, type TlsState } from './tls/tls.js';

@@ -19,6 +19,7 @@ import {
   hasEntriesAfter,
   migrate,
 } from '@conclave/migration/online';
+import { readSettingFile } from '@conclave/sockets';
 import { NODE_FS, holdsMember, syncDirectorySync } from '@conclave/storage';
 import { ClusterService, MaintenanceService } from '@conclave/wire';
 import { renameDurablySync, writeFileDurablySync } from '@conclave/storage/files';
@@ -88,7 +89,7 @@ export const migrateKubeadm = withFileErrors('migrate kubeadm', async ({ args, o
 });
 
 class KubeadmMigration {
-  readonly #pod = new EtcdPod(fs.readFileSync(MANIFEST, 'utf8'));
+  readonly #pod = new EtcdPod(readSettingFile(MANIFEST).toString());
   readonly #clientUrl = this.#pod.flag('listen-client-urls').split(',')[0] as string;
   readonly #isFromConclave = holdsMember(this.#pod.dataDir);
   /** Inside the data directory, which is often a mount point, so that a rename can move the data. */
@@ -222,7 +223,7 @@ class KubeadmMigration {
     const retained = path.join(dataDir, `${this.#isFromConclave ? 'conclave' : 'etcd'}-${time}`);
     fs.mkdirSync(retained, { mode: 0o700 });
     syncDirectorySync(NODE_FS, dataDir);
-    const previous = fs.readFileSync(MANIFEST, 'utf8');
+    const previous = readSettingFile(MANIFEST).toString();
     writeManifest(path.join(retained, 'etcd.yaml'), previous);
     renameDurablySync(API_MANIFEST, hidden(API_MANIFEST));
     // The kubelet starts no pod while its requests to the API server hang, so they must fail instead.

@@ -3,7 +3,8 @@
  * cannot read it from a volume, so its files name a default token, which each server replaces. A stack
  * without the file keeps that one.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
+import { readSettingFile } from '@conclave/sockets';
 import type { Environment } from '../flags/server-settings.js';
 
 const DEFAULT_TOKEN = /(?<=^|\/)conclave-compose(?=$|=)/;
@@ -16,7 +17,7 @@ const VARIABLES = [
 export function withStackToken(env: Environment): Environment {
   const file = env['STACK_TOKEN_FILE'];
   if (!file || !existsSync(file)) return env;
-  const token = readFileSync(file, 'utf8').trim();
+  const token = readSettingFile(file).toString().trim();
   const replaced = VARIABLES.filter((name) => env[name]).map((name) => [
     name,
     env[name]?.replace(DEFAULT_TOKEN, token),

@@ -2,10 +2,11 @@
  * The host's certificate store, found where Go finds it. Node.js ignores it by default, and has its
  * own CAs. The store is read once, when a connection without a CA file first needs it.
  */
-import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 
+import { readSettingFile } from '../setting-file.js';
 import type { Certificate } from '../x509/certificate.js';
 import { encodePem, pemBlocks } from '../x509/der.js';
 import { parseAnchors } from '../x509/verify-chain.js';
@@ -20,7 +21,6 @@ const BUNDLES = [
   '/etc/ssl/cert.pem',
 ];
 const DIRECTORIES = ['/etc/ssl/certs', '/etc/pki/tls/certs'];
-const FILE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Null until a program enables the store. An application that uses the SDK keeps Node's rules. */
 let loadAnchors: (() => readonly Certificate[]) | null = null;
@@ -88,8 +88,7 @@ function listDirectory(directory: string): string[] {
 /** Returns '' unless `path` is a readable regular file. */
 function readText(path: string): string {
   try {
-    const stat = statSync(path);
-    return stat.isFile() && stat.size <= FILE_BYTES_MAX ? readFileSync(path, 'latin1') : '';
+    return statSync(path).isFile() ? readSettingFile(path).toString('latin1') : '';
   } catch {
     return '';
   }

@@ -1,5 +1,5 @@
 import { X509Certificate, createPrivateKey } from 'node:crypto';
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect as connectHttp2 } from 'node:http2';
 import { get } from 'node:https';
 import { type Socket, connect } from 'node:net';
@@ -240,10 +240,13 @@ describe('TLS files', () => {
     expect(logged()).toEqual([]);
   });
 
-  test('fail handshakes while they are invalid, which is logged once', async () => {
+  test.each<[string, (file: string) => void]>([
+    ['invalid', (file) => writeFileSync(file, 'no certificate')],
+    ['too large', (file) => appendFileSync(file, '\n'.repeat(2 ** 24))],
+  ])('fail handshakes while they are %s, which is logged once', async (_, spoil) => {
     install(server);
     const at = await port.open(files);
-    writeFileSync(files.certFile, 'no certificate');
+    spoil(files.certFile);
     for (let i = 0; i < 3; i++) await expect(serial(at)).rejects.toThrow('disconnected');
     install(server);
     await serial(at);

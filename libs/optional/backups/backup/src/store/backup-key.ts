@@ -28,9 +28,7 @@ export function readBackupKey(file: string): BackupKey {
     new Error(`cannot use backup key file ${quoteText(file)}: ${reason}`);
   let content: Buffer;
   try {
-    const stat = fs.statSync(file);
-    if (stat.isCharacterDevice() || stat.size > FILE_BYTES_MAX) throw new Error('it is too large');
-    content = readSettingFile(file);
+    content = readSettingFile(file, FILE_BYTES_MAX);
   } catch (error) {
     if (fs.existsSync(file)) throw invalid((error as Error).message);
     throw new Error(`cannot use backup key file: ${secretFileError(error)}`);
