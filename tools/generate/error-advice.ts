@@ -244,22 +244,7 @@ export const TRANSPORT_ERRORS: readonly DocumentedError[] = [
 export const MEMORY_ERRORS: readonly DocumentedError[] = [
   [
     'INVALID_ARGUMENT',
-    'etcdserver: request is too large: it needs about <size> MiB of memory, and the member has <size> MiB free; send smaller requests, or raise <limit>',
-    'Split the value, or raise the limit on every member. Stored data reduces the free memory.',
-  ],
-  [
-    'INVALID_ARGUMENT',
-    'etcdserver: too many operations in txn request: it needs about <size> MiB of memory, and the member has <size> MiB free; send smaller requests, or raise <limit>',
-    'Split the transaction, or raise the limit on every member.',
-  ],
-  [
-    'INVALID_ARGUMENT',
-    'etcdserver: request is too large: the member has too little memory to delete <count> keys at once; delete about <count> keys at a time, and compact the history to free their memory',
-    'Delete narrower prefixes or ranges. Deleted keys take memory until a compaction, which permanently deletes history.',
-  ],
-  [
-    'INVALID_ARGUMENT',
-    'etcdserver: request is too large: the gateway has memory for a request of at most <size> MiB; send less data, or raise the memory limit',
-    "Split the value, or raise the limit of the gateway's container.",
+    'conclave: the delete is too large: the member has too little memory to delete <count> keys at once; run conclavectl del with --batch-and-compact, or delete about <count> keys at a time and compact the history',
+    'Deleted keys take memory until a compaction, which permanently deletes history. See [Free memory](../guides/operators/emergencies.md#free-memory).',
   ],
 ];

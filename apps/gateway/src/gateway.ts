@@ -143,7 +143,7 @@ export class Gateway {
       {
         ...config,
         advertiseClientURLs: config.advertiseClientUrls,
-        limits: { ...config.limits, checkMessageMemory: messageMemoryCheck() },
+        limits: { ...config.limits, checkMessageMemory: messageMemoryCheck(telemetry) },
         requestTimeoutMs: options.requestTimeoutMs,
         certificateIsUser: config.clientTls?.clientCertAuth ?? false,
       },

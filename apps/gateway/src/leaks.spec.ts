@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { EMPTY_METADATA, encodeUtf8, peerAt } from '@conclave/base';
 import {
   AlarmAction,
+  EtcdError,
   KvService,
   LeaseService,
   METHOD_ROWS,
@@ -137,7 +138,7 @@ test('leaked versions are refused until a compaction, and reads, watches and ren
   const leak = () => site.start(KvService.txn, { success }).ended?.message;
   for (let i = 0; i < REQUESTS_MAX && leak() === ''; i++);
   links.advance(500);
-  expect(leak()).toMatch(/memory is \d+% full, mostly with versions/);
+  expect(leak()).toBe(EtcdError.NO_SPACE);
   expect(site.start(KvService.range, { key: KEY }).responses).toMatchObject([{ count: 1 }]);
   expect(site.start(LeaseService.leaseKeepAlive, { ID }).responses).toMatchObject([{ TTL: 3_600 }]);
 

@@ -9,8 +9,9 @@ test.each([
   [256, 200, true],
   [16, 2, false],
 ])('with a limit of %d MiB, a request of %d MiB is refused: %s', (limitMib, mib, isRefused) => {
-  const error = expect.stringMatching(
-    /^etcdserver: request is too large: the gateway has memory for/,
-  );
-  expect(messageMemoryCheck(limitMib * MIB)(mib * MIB)).toEqual(isRefused ? error : null);
+  const log = jest.fn();
+  const check = messageMemoryCheck({ log }, limitMib * MIB);
+  for (let i = 0; i < 2; i++)
+    expect(check(mib * MIB)).toBe(isRefused ? 'etcdserver: request is too large' : null);
+  expect(log).toHaveBeenCalledTimes(isRefused ? 1 : 0);
 });

@@ -29,9 +29,7 @@ test('a member refuses it, directly and through a gateway, and accepts a smaller
     try {
       await expect(client.txn(wide)).rejects.toMatchObject({
         code: 3,
-        text: expect.stringMatching(
-          /^etcdserver: too many operations in txn request: .* of memory/,
-        ),
+        text: 'etcdserver: too many operations in txn request',
       });
       expect((await client.txn(puts(1_000))).succeeded).toBe(true);
     } finally {

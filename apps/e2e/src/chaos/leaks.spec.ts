@@ -73,13 +73,17 @@ linuxOnly(describe)('stored data', () => {
     await client.put({ key: watched });
     const service = await startBystander();
     const leak = new Leak((index) => one.create(client, index));
-    const refusal = new RegExp(`the member's memory is \\d+% full, mostly with ${one.kind};`);
+    const refusal = /etcdserver: mvcc: database space exceeded$/;
 
     for (const error of await leak.untilRefused()) expect(error).toMatch(refusal);
     await until('the alarm is raised', async () => {
       const { alarms } = await client.call(MaintenanceService.alarm, {});
       return alarms.some(({ alarm }) => alarm === AlarmType.NOSPACE);
     });
+    const cause = new RegExp(`memory is full; raising alarm.*${one.kind}`);
+    await until('the cause is logged', async () =>
+      site.cluster.members.some(({ process }) => cause.test(process.output)),
+    );
     await expectNewWatchToWork(watched);
     expect(await service.disturbances()).toEqual({ writes: expect.stringMatching(refusal) });
     await service.stop();

@@ -44,7 +44,7 @@ describe('the memory for stored data', () => {
 
   test.each([
     ['versions', ['compaction 9 && alarm disarm'], 'reclaim'],
-    ['keys', ['del --prefix PREFIX', 'compaction REVISION && alarm disarm'], 'reclaim'],
+    ['keys', ['del --prefix PREFIX --batch-and-compact && alarm disarm'], 'reclaim'],
     ['leases', ['lease list', 'lease revoke LEASE-ID', 'alarm disarm'], null],
     ['v2-keys', ['alarm disarm'], null],
     ['users-and-roles', ['alarm disarm'], null],

@@ -85,7 +85,7 @@ function freeMemory(
       return advice`compact the history: ${[compact(revision), ...andDisarm]}${orRaise}${retentionText(members)}`;
     }
     case 'keys':
-      return advice`delete the keys that you no longer need: ${DELETE_PREFIX}, with several narrower prefixes if the member refuses so many keys; then compact at the new revision: ${[compact('REVISION'), ...andDisarm]}; the keys of the last delete are freed only by a compaction after the next write${orRaise}`;
+      return advice`delete the keys that you no longer need, and the history of all keys: ${[DELETE_PREFIX, ...andDisarm]}${orRaise}`;
     case 'leases':
       return advice`stop the client that grants the leases, and let them expire or revoke them (${LIST_LEASES}, ${REVOKE_LEASE})${thenDisarm}${orRaise}`;
     case 'v2-keys':

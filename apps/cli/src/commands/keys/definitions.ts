@@ -1,6 +1,6 @@
 /** The rows of `get`, `put`, `del`, `txn` and `watch` in the command table. */
 import { clusterCommands } from '../../shared/command.js';
-import { DEL, GET_COMMAND, PUT, TXN, WATCH } from './flags.js';
+import { DEL_COMMAND, GET_COMMAND, PUT, TXN, WATCH } from './flags.js';
 
 const PATTERNS = `In a pattern, * matches any characters except /, ** matches any characters, ? matches one
 character except /, and \\ escapes the next character.`;
@@ -30,8 +30,11 @@ VALUE begins with a dash, put -- before it.`,
   },
   'del KEY [END]': {
     summary: 'Deletes a key, a prefix or a range of keys',
-    flags: DEL,
-    about: `END requires --range, and KEY must not be empty. Keys with a lease are deleted too.`,
+    flags: DEL_COMMAND,
+    about: `END requires --range, and KEY must not be empty. Keys with a lease are deleted too.
+
+If a member has too little memory to delete a range at once, add --batch-and-compact. That delete
+is not atomic, and you can repeat it after a failure.`,
     examples: ['del app/port', 'del --prefix app/', 'del --range app/a app/m'],
     words: ['key', 'key', 'none'],
     load: async () => (await import('./del.js')).delCommand,

@@ -1,8 +1,8 @@
 import { toByteString } from '@conclave/base';
 import type { Program } from '../../shared/command.js';
 import { argumentBytes, readEtcdctlFlags } from '../../shared/flags/parse-flags.js';
-import { readDel } from './del.js';
-import { DEL } from './flags.js';
+import { readDel, readDelCommand } from './del.js';
+import { DEL, DEL_COMMAND } from './flags.js';
 
 function read(args: readonly string[], program: Program) {
   const flags = readEtcdctlFlags(args, DEL);
@@ -41,3 +41,13 @@ test.each([
 test.each(['a', '--prefix', '--from-key', '--range'])('--all-keys excludes %s', (word) => {
   expect(() => read(['--all-keys', word], 'conclavectl')).toThrow('--all-keys cannot be combined');
 });
+
+test.each([[['a']], [['--prefix', 'a', '--prev-kv']]])(
+  'del %j --batch-and-compact is a usage error',
+  (args) => {
+    const flags = readEtcdctlFlags([...args, '--batch-and-compact'], DEL_COMMAND);
+    expect(() =>
+      readDelCommand({ flags, words: argumentBytes(flags.words) }, 'conclavectl'),
+    ).toThrow('requires a prefix or a range');
+  },
+);

@@ -8,7 +8,8 @@ import { goQuote } from '../../shared/print/go-format.js';
 import { ArgumentError } from '../../shared/subcommand/errors.js';
 import { type CommandArguments, etcdctlCommand } from '../../shared/subcommand/etcdctl-command.js';
 import { ALL_KEYS, type KeyRange, readKeys } from '../../shared/subcommand/key-selection.js';
-import { DEL } from './flags.js';
+import { deleteInBatches } from './delete-in-batches.js';
+import { DEL_COMMAND } from './flags.js';
 
 /** The time that the user has to press Ctrl-C after the warning. */
 const GRACE_MS = 2_000;
@@ -19,19 +20,36 @@ interface DelOptions {
   readonly warning: string | null;
 }
 
-export const delCommand = etcdctlCommand<DelOptions>({
-  flags: DEL,
+export const delCommand = etcdctlCommand({
+  flags: DEL_COMMAND,
   responseType: DeleteRangeResponse,
-  read: (line, { program }) => readDel(line, program),
-  run: async ({ request, warning }, { endpoints, printer, err }) => {
+  read: (line, { program }) => readDelCommand(line, program),
+  run: async ({ request, warning, isBatched }, { endpoints, printer, err }) => {
     if (warning !== null) {
       err.print(warning);
       // The delay is useful only if a person sees the warning.
       if (process.stderr.isTTY) await new Promise((resolve) => setTimeout(resolve, GRACE_MS));
     }
-    printer.show(DeleteRangeResponse, await endpoints.request(KvService.deleteRange, request));
+    const response = isBatched
+      ? deleteInBatches(endpoints, request)
+      : endpoints.request(KvService.deleteRange, request);
+    printer.show(DeleteRangeResponse, await response);
   },
 });
+
+export function readDelCommand(
+  line: CommandArguments,
+  program: Program,
+): DelOptions & { readonly isBatched: boolean } {
+  const options = readDel(line, program);
+  const isBatched = line.flags.bool('batch-and-compact');
+  if (isBatched && (options.request.rangeEnd.length === 0 || options.request.prevKv)) {
+    throw new ArgumentError(
+      '--batch-and-compact requires a prefix or a range, and cannot be combined with --prev-kv',
+    );
+  }
+  return { ...options, isBatched };
+}
 
 export function readDel(line: CommandArguments, program: Program): DelOptions {
   const { flags, words } = line;

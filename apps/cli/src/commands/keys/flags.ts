@@ -44,6 +44,19 @@ export const DEL = flagsOf([
   ['prev-kv', '', '', 'also print the previous key-value pair'],
 ]);
 
+/** The flags of the `del` subcommand. A `del` in a transaction has only `DEL`. */
+export const DEL_COMMAND = [
+  ...DEL,
+  ...flagsOf([
+    [
+      'batch-and-compact',
+      '',
+      '',
+      'delete in batches, and permanently delete the history of all keys',
+    ],
+  ]),
+];
+
 export const TXN = flagsOf([
   ['interactive', '', '', 'prompt for each section of the transaction', 'i'],
 ]);
@@ -59,6 +72,12 @@ export const WATCH = flagsOf([
 
 declare module '../../shared/flags/flag-table.js' {
   interface FlagTables {
-    keys: typeof GET | typeof GET_COMMAND | typeof PUT | typeof DEL | typeof TXN | typeof WATCH;
+    keys:
+      | typeof GET
+      | typeof GET_COMMAND
+      | typeof PUT
+      | typeof DEL_COMMAND
+      | typeof TXN
+      | typeof WATCH;
   }
 }

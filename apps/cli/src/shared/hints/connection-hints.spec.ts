@@ -30,6 +30,14 @@ test.each([
   expect(await hintFor({ ...failure, message })).toContain(flag);
 });
 
+test.each([
+  ['etcdserver: mvcc: database space exceeded', 'conclavectl doctor'],
+  ['etcdserver: request is too large', '--max-request-bytes'],
+  ['etcdserver: too many operations in txn request', '--max-txn-ops'],
+])('"%s" gets the advice that its text cannot have', async (message, advice) => {
+  expect(await hintFor({ ...failure, message, isFromServer: true })).toContain(advice);
+});
+
 test("a server's report of its own TLS problem gets no hint", async () => {
   const message = 'peer: tls: bad certificate';
   expect(await hintFor({ ...failure, message, isFromServer: true })).toBeNull();

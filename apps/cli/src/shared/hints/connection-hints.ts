@@ -1,4 +1,4 @@
-/** Explains a failed connection, a rejected anonymous request, or a timeout without a quorum. */
+/** Explains a failed connection, a rejected request, or a timeout without a quorum. */
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { EMPTY_BYTES, Status } from '@conclave/base';
@@ -16,6 +16,23 @@ const NO_QUORUM =
   'the endpoint has no leader, so the cluster has lost quorum or the endpoint is cut off from it. ' +
   'Run `conclavectl doctor` to see which members are down.';
 
+/** Servers send etcd's exact texts, which name neither the cause nor the remedy. */
+const LIMIT_HINTS: ReadonlyMap<string, string> = new Map([
+  [
+    EtcdError.NO_SPACE,
+    "the database or a member's memory is full, or the NOSPACE alarm is still active. " +
+      'Run `conclavectl doctor` to see what to free.',
+  ],
+  [
+    EtcdError.REQUEST_TOO_LARGE,
+    "the request exceeds the server's --max-request-bytes or, if its log reports that, its free memory.",
+  ],
+  [
+    EtcdError.TOO_MANY_OPERATIONS,
+    "the transaction exceeds the server's --max-txn-ops or, if its log reports that, its free memory.",
+  ],
+]);
+
 /** Returns the distinct hints for the calls that have failed in this process, which runs `command`. */
 export async function connectionHints(command = ''): Promise<readonly string[]> {
   const hints = await Promise.all(recentFailures().map(hintFor));
@@ -28,6 +45,8 @@ export async function hintFor(failure: CallFailure): Promise<string | null> {
   const flag = (name: string): string => `--${flagPrefix}${name}`;
   if (message === EtcdError.USER_EMPTY)
     return `authentication is enabled. Pass ${flag('user')} NAME[:PASSWORD].`;
+  const limitHint = LIMIT_HINTS.get(message);
+  if (limitHint !== undefined) return limitHint;
   if (await lacksLeader(failure)) return NO_QUORUM;
   if (isFromServer || code !== Status.UNAVAILABLE) return null;
   if (UNKNOWN_CA.test(message)) {

@@ -9,7 +9,7 @@ import type { Limit, LimitedCluster } from './limited-cluster.js';
 export interface StoredCase {
   /** The limit that this data reaches first. */
   readonly limit: Limit;
-  /** A pattern for the kind of data that the error names. */
+  /** A pattern for the kind of data that the log names. */
   readonly kind: string;
   create(client: RawClient, index: number): Promise<unknown>;
   free(client: RawClient, site: LimitedCluster): Promise<unknown>;
@@ -77,12 +77,7 @@ export const STORED_CASES = {
     limit: 'container',
     kind: 'keys',
     create: (client, index) => client.txn(newKeys(index, 200)),
-    async free(client, site) {
-      for (const digit of '0123456789abcdef') {
-        await site.cli('del', '--prefix', PREFIX + digit);
-        await compact(client, site);
-      }
-    },
+    free: (_client, site) => site.cli('del', '--prefix', PREFIX, '--batch-and-compact'),
   },
   leases: {
     limit: 'heap',

@@ -44,7 +44,7 @@ export const VERIFY_LATEST = client('backup verify --latest --from URL');
 
 export const compact = (revision: number | 'REVISION'): Action =>
   client(`compaction ${revision}`, HISTORY);
-export const DELETE_PREFIX = client('del --prefix PREFIX', QUORUM);
+export const DELETE_PREFIX = client('del --prefix PREFIX --batch-and-compact', QUORUM);
 export const REVOKE_LEASE = client('lease revoke LEASE-ID', QUORUM);
 export const DEFRAGMENT = client('defrag --cluster', QUORUM);
 export const DISARM = client('alarm disarm', QUORUM);

@@ -132,7 +132,12 @@ export {
   type FollowerReport,
   type WatermarkReport,
 } from './raft/message.js';
-export { QUOTA_PREFIX_BYTES_MAX, QuotaError } from './quota-constants.js';
+export {
+  DELETE_TOO_LARGE,
+  QUOTA_PREFIX_BYTES_MAX,
+  QuotaError,
+  SMALL_DELETE_KEYS,
+} from './quota-constants.js';
 export {
   EtcdError,
   MIGRATED_ALARM_ID,

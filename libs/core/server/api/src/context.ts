@@ -108,7 +108,13 @@ export class ApiContext implements CallRecorder {
     this.access = new Access(ports.replica, ports.auth);
     this.quotas = new QuotaAdmission(ports, this.access, this.quotaBytes);
     this.memory = new StateMemory(ports.replica.machine, options.memoryCapacity, ports.probe);
-    this.requestMemory = new RequestMemory(ports.replica.machine, options, this.access);
+    this.requestMemory = new RequestMemory(
+      ports.replica.machine,
+      options,
+      this.access,
+      ports.probe,
+      () => this.nowMs,
+    );
     this.space = new SpaceGuard(ports, this.quotaBytes, this.memory, () => this.requestTimeoutMs);
     this.tokenSync = new TokenSync(ports.replica);
     this.schedulers = new CallSchedulers(options, ports, (start) => this.writes.batch(start));
@@ -234,8 +240,6 @@ export class ApiContext implements CallRecorder {
     const applied = result.result;
     if (!applied.ok) {
       if (applied.code === 'write-id-expired') return this.writeIds.reject(call);
-      if (applied.code === 'no-space')
-        return call.end(Status.RESOURCE_EXHAUSTED, this.space.noSpaceMessage);
       if (applied.violation === undefined) return call.fail(applied.code);
       return this.quotas.rejections.full(call, applied.violation);
     }

@@ -9,7 +9,7 @@ import {
   quoteText,
   validWriteIdMs,
 } from '@conclave/base';
-import { EtcdError, QuotaError } from '@conclave/wire';
+import { DELETE_TOO_LARGE, EtcdError, QuotaError } from '@conclave/wire';
 
 export const ERROR_STATUS = {
   'invalid-request': 400,
@@ -78,6 +78,7 @@ const CODES_BY_MESSAGE: readonly (readonly [start: string, code: ErrorCode])[] =
   [EtcdError.COMPACTED, 'page-expired'],
   [EtcdError.FUTURE_REVISION, 'page-expired'],
   [EtcdError.REQUEST_TOO_LARGE, 'too-large'],
+  [DELETE_TOO_LARGE, 'too-large'],
   [EtcdError.TOO_MANY_REQUESTS, 'too-many-requests'],
   [QuotaError.RATE_LIMITED, 'too-many-requests'],
   [QuotaError.FULL, 'quota-exceeded'],

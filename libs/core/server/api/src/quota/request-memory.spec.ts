@@ -10,8 +10,7 @@ const PUT = KvService.put.path;
 const TXN = KvService.txn.path;
 const DELETE = KvService.deleteRange.path;
 const KEY = encodeUtf8('k');
-const refusal = (etcdError: string, advice = 'the memory limit'): unknown =>
-  expect.stringMatching(`^3 ${etcdError}: it needs about \\d+ MiB of memory, .* raise ${advice}`);
+const refusal = (etcdError: string): string => `3 ${etcdError}`;
 
 const keyAt = (i: number): Uint8Array => encodeUtf8(`a${String(i).padStart(8, '0')}`);
 const keys = (from: number, to: number) => ({ key: keyAt(from), rangeEnd: keyAt(to) });
@@ -47,6 +46,20 @@ function filled<B extends Bench>(bench: B, freeBytes: number): B {
   limit(bench, Infinity).ok(TXN, { success: times(30_000, put) });
   return limit(bench, freeBytes);
 }
+
+/** Returns the fields of the lines that the member logs from now on. */
+function recordLog({ probe }: Bench): unknown[] {
+  const lines: unknown[] = [];
+  Object.defineProperty(probe, 'log', { value: (...line: unknown[]) => lines.push(line[2]) });
+  return lines;
+}
+
+test('logs the cause of a series of refusals once', () => {
+  const bench = limit(new Bench(), 13 * MIB);
+  const warnings = recordLog(bench);
+  for (let i = 0; i < 2; i++) bench.api.context.requestMemory.checkSize(4 * MIB);
+  expect(warnings).toMatchObject([{ 'needed-bytes': 16 * MIB, 'free-bytes': 13 * MIB }]);
+});
 
 test('refuses a value that does not fit, without a proposal or an alarm', () => {
   const bench = limit(new Bench(), 13 * MIB);
@@ -85,9 +98,9 @@ test.each<[string, (n: number) => Partial<TxnRequest>]>([
   const { TOO_MANY_OPERATIONS } = EtcdError;
   const [small, smallHeap] = [limit(new Bench(), 8 * MIB), limit(new Bench(), Infinity, 6 * MIB)];
   expect(small.status(TXN, txn(9_000))).toEqual(refusal(TOO_MANY_OPERATIONS));
-  expect(smallHeap.status(TXN, txn(9_000))).toEqual(
-    refusal(TOO_MANY_OPERATIONS, '--max-old-space-size'),
-  );
+  const warnings = recordLog(smallHeap);
+  expect(smallHeap.status(TXN, txn(9_000))).toEqual(refusal(TOO_MANY_OPERATIONS));
+  expect(warnings).toMatchObject([{ advice: expect.stringContaining('--max-old-space-size') }]);
   expect(small.status(TXN, txn(5_000))).toBe(OK);
   expect(smallHeap.status(TXN, txn(5_000))).toBe(OK);
 });
@@ -113,7 +126,7 @@ test("never refuses a request within etcd's default limits, and keeps etcd's err
 test('refuses a range delete that does not fit, also in a transaction', () => {
   const bench = filled(new Bench(), 72 * 20_000);
   const error = expect.stringMatching(
-    /^3 etcdserver: request is too large: .* memory to delete 21000 keys at once; delete about 4000 keys/,
+    /^3 conclave: .* memory to delete 21000 keys at once; .*--batch-and-compact.* about 4000 keys/,
   );
   expect(bench.status(DELETE, keys(0, 21_000))).toEqual(error);
   const halves = [remove(keys(0, 9_000)), nested({ failure: [remove(keys(10_000, 22_000))] })];

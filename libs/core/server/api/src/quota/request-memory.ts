@@ -8,6 +8,7 @@ import {
   ETCD_DEFAULTS,
   type Footprint,
   type MemoryCapacity,
+  type Probe,
   Status,
   UNLIMITED_MEMORY,
   memoryShare,
@@ -16,10 +17,12 @@ import {
 import { type KeyRange, PACKED_VERSIONS_MAX, RangeSet, keyRangeOf } from '@conclave/mvcc';
 import type { Machine } from '@conclave/statemachine';
 import {
+  DELETE_TOO_LARGE,
   DecodeError,
   type DeleteRangeRequest,
   EtcdError,
   KvService,
+  SMALL_DELETE_KEYS,
   type TxnRequest,
   exceedsTxnOperations,
   weighTxn,
@@ -28,7 +31,7 @@ import type { Access } from '../auth/access.js';
 import type { UnaryCall } from '../call/unary-call.js';
 import { API_DEFAULTS, type ApiOptions } from '../options.js';
 
-const MIB = 2 ** 20;
+const WARNING_MS = 60_000;
 /** The request, the log entry, the stored record and RocksDB's copy exist at the same time. */
 const REQUEST_COPIES = 4;
 /** The heap for the parts of a transaction, in bytes. */
@@ -44,11 +47,6 @@ const DELETED_KEY_BYTES = 31;
 const OBJECT_KEY_BYTES = 80;
 /** Measured. It covers the replaced buffers of the index, and the rows on their way to RocksDB. */
 const DELETE_OVERHEAD = 1.8;
-/**
- * A delete of this many keys is never refused, so that a full member can always be cleaned up. It is not a
- * large write, so the limit on unwritten state slows a series of them.
- */
-const SMALL_DELETE_KEYS = 4_000;
 /** The keys from which the average cost is estimated. This bounds the time of the check. */
 const SAMPLED_KEYS = 1_024;
 /** The advised part of the largest delete, which still fits when the tombstones have taken some memory. */
@@ -62,8 +60,19 @@ export class RequestMemory {
   readonly #machine: Machine;
   readonly #options: ApiOptions;
   readonly #access: Access;
+  readonly #probe: Probe;
+  readonly #nowMs: () => number;
+  #warnedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(machine: Machine, options: ApiOptions, access: Access) {
+  constructor(
+    machine: Machine,
+    options: ApiOptions,
+    access: Access,
+    probe: Probe,
+    nowMs: () => number,
+  ) {
+    this.#probe = probe;
+    this.#nowMs = nowMs;
     this.#machine = machine;
     this.#options = options;
     this.#access = access;
@@ -107,8 +116,8 @@ export class RequestMemory {
     const advised = Math.max(1, Math.floor((ADVISED_SHARE * keysMax) / SMALL_DELETE_KEYS));
     call.end(
       Status.INVALID_ARGUMENT,
-      `${EtcdError.REQUEST_TOO_LARGE}: the member has too little memory to delete ${keys} keys at once; ` +
-        `delete about ${advised * SMALL_DELETE_KEYS} keys at a time, and compact the history to free their memory`,
+      `${DELETE_TOO_LARGE}: the member has too little memory to delete ${keys} keys at once; ` +
+        `run conclavectl del with --batch-and-compact, or delete about ${advised * SMALL_DELETE_KEYS} keys at a time and compact the history`,
     );
     return false;
   }
@@ -131,17 +140,22 @@ export class RequestMemory {
     }
   }
 
+  /** Clients compare the error with etcd's text, so the log has the cause. */
   #check(etcdError: string, footprint: Footprint): string | null {
     const free = this.#free;
     if (memoryShare(free, footprint) <= 1) return null;
+    if (this.#nowMs() - this.#warnedMs < WARNING_MS) return etcdError;
+    this.#warnedMs = this.#nowMs();
     const [needed, available, limit] =
       residentBytes(footprint) > free.totalBytes
         ? [residentBytes(footprint), free.totalBytes, 'the memory limit']
         : [footprint.heapBytes, free.heapBytes, '--max-old-space-size in NODE_OPTIONS'];
-    return (
-      `${etcdError}: it needs about ${Math.ceil(needed / MIB)} MiB of memory, and the member has ` +
-      `${Math.floor(available / MIB)} MiB free; send smaller requests, or raise ${limit}`
-    );
+    this.#probe.log('warn', 'refused a request that does not fit into memory', {
+      'needed-bytes': Math.round(needed),
+      'free-bytes': Math.round(available),
+      advice: `send smaller requests, or raise ${limit}`,
+    });
+    return etcdError;
   }
 
   /** What the stored data leaves. The caches are assumed to fill at the same rate as the capacity. */

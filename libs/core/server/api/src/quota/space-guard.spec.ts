@@ -21,8 +21,7 @@ const PUT = '/etcdserverpb.KV/Put';
 const DELETE = '/etcdserverpb.KV/DeleteRange';
 const GRANT = '/etcdserverpb.Lease/LeaseGrant';
 const KEY = encodeUtf8('k');
-const refusal = (kind: string): RegExp =>
-  new RegExp(`^8 ${EtcdError.NO_SPACE}: the member's memory is \\d+% full, mostly with ${kind};`);
+const REFUSAL = `8 ${EtcdError.NO_SPACE}`;
 
 class MemoryBench extends Bench {
   constructor() {
@@ -85,15 +84,16 @@ test.each(Object.entries(LEAKS))(
     const bench = new MemoryBench();
     const [count, status] = bench.fill((i) => leak.add(bench, i));
     expect(count).toBeGreaterThan(50);
-    expect(status).toMatch(refusal(kind));
+    expect(status).toBe(REFUSAL);
+    expect(bench.api.context.memory.logFields).toMatchObject({ kind });
     expect(bench.alarms()).toBe(1);
-    expect(bench.status(PUT, { key: KEY })).toMatch(refusal(kind));
+    expect(bench.status(PUT, { key: KEY })).toBe(REFUSAL);
     bench.ok('/etcdserverpb.KV/Range', { key: KEY });
     bench.disarm();
     expect(bench.alarms()).toBe(1);
     for (let i = 0; i < count; i++) leak.remove(bench, i);
     bench.compact();
-    expect(bench.status(PUT, { key: KEY })).toBe(`8 ${EtcdError.NO_SPACE}`);
+    expect(bench.status(PUT, { key: KEY })).toBe(REFUSAL);
     bench.disarm();
     expect(bench.alarms()).toBe(0);
     expect(leak.add(bench, count)).toBe(OK);
@@ -111,7 +111,7 @@ test('a member that is full of deleted keys accepts the put that lets a compacti
   bench.disarm();
   expect(bench.alarms()).toBe(0);
   expect(put(0)).toBe(OK);
-  expect(put(1)).toMatch(refusal('versions'));
+  expect(put(1)).toBe(REFUSAL);
   bench.compact();
   expect(bench.alarms()).toBe(0);
   expect(put(1)).toBe(OK);
@@ -144,16 +144,6 @@ test('a member that cannot confirm that its state is current raises no alarm', (
   expect(bench.alarms()).toBe(1);
 });
 
-test("a full quota has etcd's exact message, even if the memory is almost full", () => {
-  const bench = new MemoryBench();
-  while (!bench.api.context.memory.isLow) bench.ok(PUT, { key: KEY });
-  bench.size.inUse = 2 ** 31;
-  expect(bench.status(PUT, { key: KEY })).toBe(`8 ${EtcdError.NO_SPACE}`);
-  bench.size.inUse = 0.76 * 2 ** 31;
-  expect(bench.alarms()).toBe(1);
-  expect(bench.status(PUT, { key: KEY })).toBe(`8 ${EtcdError.NO_SPACE}`);
-});
-
 test('a full member accepts a new password, but no oversized hash', () => {
   const bench = new MemoryBench();
   bench.ok('/etcdserverpb.Auth/UserAdd', { name: 'ann', password: 'old' });
@@ -162,7 +152,7 @@ test('a full member accepts a new password, but no oversized hash', () => {
     bench.status('/etcdserverpb.Auth/UserChangePassword', { name: 'ann', ...fields });
   expect(change({ password: 'new' })).toBe(OK);
   expect(change({ hashedPassword: 'A'.repeat(80) })).toBe(OK);
-  expect(change({ hashedPassword: 'A'.repeat(84) })).toMatch(refusal('versions'));
+  expect(change({ hashedPassword: 'A'.repeat(84) })).toBe(REFUSAL);
 });
 
 test('a full member accepts an import step that adds nothing, such as a compaction', () => {
@@ -171,9 +161,9 @@ test('a full member accepts an import step that adds nothing, such as a compacti
   const step = { id: 'a', step: ImportStep.FOLLOW };
   expect(bench.status(ImportService.step.path, step)).not.toContain(EtcdError.NO_SPACE);
   const leases = [Lease.create({ ID: 1n, TTL: 60 })];
-  expect(bench.status(ImportService.step.path, { ...step, leases })).toMatch(refusal('versions'));
+  expect(bench.status(ImportService.step.path, { ...step, leases })).toBe(REFUSAL);
   const versions = [ImportVersion.create({ kv: KeyValue.create({ key: KEY }) })];
-  expect(bench.status(ImportService.step.path, { ...step, versions })).toMatch(refusal('versions'));
+  expect(bench.status(ImportService.step.path, { ...step, versions })).toBe(REFUSAL);
 });
 
 test('the smallest member raises the alarm for writes that others accept, and all stay identical', () => {

@@ -4,14 +4,13 @@
  * Neither can be checked when an entry is applied, because sizes and limits differ between members. The
  * alarm is replicated, so all members then refuse the same entries.
  */
-import { MEMORY_WARNING_RATIO, Status } from '@conclave/base';
 import { memberProposal } from '@conclave/replica';
 import { AlarmAction, AlarmRequest, AlarmType, EtcdError, RequestField } from '@conclave/wire';
 import type { UnaryCall } from '../call/unary-call.js';
 import type { ApiPorts } from '../options.js';
 import type { StateMemory } from './state-memory.js';
 
-type Call = Pick<UnaryCall, 'fail' | 'end'>;
+type Call = Pick<UnaryCall, 'fail'>;
 
 export class SpaceGuard {
   readonly #ports: ApiPorts;
@@ -48,20 +47,8 @@ export class SpaceGuard {
   /** Like `admit`, for a write that the quota does not limit. The next poll raises the alarm. */
   admitToMemory(call: Call): boolean {
     if (this.#memory.ratio < 1) return true;
-    call.end(Status.RESOURCE_EXHAUSTED, this.noSpaceMessage);
+    call.fail('no-space');
     return false;
-  }
-
-  /**
-   * etcd's message, which clients compare with, followed by the cause if that is memory. An alarm does not
-   * record its cause, but members with the same limits are about equally full.
-   */
-  get noSpaceMessage(): string {
-    const memory = this.#memory;
-    const quotaUsed = this.#ports.sizeBytes().inUse / this.#quotaBytes;
-    const isMemory =
-      memory.ratio >= 1 ? quotaUsed < 1 : memory.isLow && quotaUsed < MEMORY_WARNING_RATIO;
-    return isMemory ? `${EtcdError.NO_SPACE}: ${memory.description}` : EtcdError.NO_SPACE;
   }
 
   /** A member's memory also fills with the writes that others accept, so it checks without a request. */

@@ -60,15 +60,6 @@ export class StateMemory {
     return this.ratio >= MEMORY_WARNING_RATIO;
   }
 
-  /** For an error message. It names no key, because any client can receive it. */
-  get description(): string {
-    const kind = this.#kind;
-    return (
-      `the member's memory is ${this.#percent} full, mostly with ${kind}; ${ADVICE[kind]}, or raise the ` +
-      'memory limit, and then disarm the NOSPACE alarm'
-    );
-  }
-
   get logFields(): Readonly<Record<string, string>> {
     const kind = this.#kind;
     return { usage: this.#percent, kind, owner: this.#ownerOf(kind), advice: ADVICE[kind] };

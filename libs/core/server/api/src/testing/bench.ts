@@ -1,15 +1,16 @@
 /** An `Api` with all optional services on a fake replica, with helpers that act as its client. */
 import {
-  assert,
-  type RequestHeaders,
   EMPTY_METADATA,
   type Metadata,
   NO_PROBE,
-  peerAt,
+  type Probe,
   Random,
+  type RequestHeaders,
   type ServerCall,
   type ServerCallEvents,
   type StatusCode,
+  assert,
+  peerAt,
 } from '@conclave/base';
 import { type ProcessView, insightService } from '@conclave/insight';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
@@ -82,6 +83,7 @@ export class Bench {
   readonly auth = new FakeAuth(this.replica.tasks);
   readonly api: Api;
   readonly size = { total: 0, inUse: 0 };
+  readonly probe: Probe = Object.create(NO_PROBE);
   memberIds = 100n;
 
   constructor(
@@ -94,7 +96,7 @@ export class Bench {
       { ...API_DEFAULTS, ...options },
       {
         replica: this.replica,
-        probe: NO_PROBE,
+        probe: this.probe,
         random: new Random(7),
         scheduler: this.replica.tasks,
         sizeBytes: () => this.size,
