@@ -16,6 +16,8 @@ export interface MemoryCapacity {
   readonly lentBytes?: number;
   /** If this is absent, no request is refused for its own memory. */
   readonly idle?: IdleMemory;
+  /** Updates the fields from the present limits, which change if a container is resized. It reads files. */
+  refresh?(): void;
 }
 
 /** What a member without data has free. One large request may take all of it. */

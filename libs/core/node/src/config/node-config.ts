@@ -1,4 +1,5 @@
 import { isIP } from 'node:net';
+import { type MemoryCapacity } from '@conclave/base';
 import {
   type ConfigProblems,
   type EndpointConfig,
@@ -7,12 +8,11 @@ import {
   type MemberBudget,
   type MemoryLimit,
   NO_TRACING_FLAGS,
+  ResizableCapacity,
   type Settings,
   type TracingFlags,
   dialTlsErrors,
-  hardLimits,
   memberBudget,
-  memberCapacity,
   parseDurationMs,
   readDialFiles,
   readEndpointConfig,
@@ -57,7 +57,7 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly featureGates: ReadonlySet<string>;
   readonly memoryLimit: MemoryLimit;
   readonly memory: MemberBudget;
-  readonly memoryCapacity: ReturnType<typeof memberCapacity>;
+  readonly memoryCapacity: MemoryCapacity;
   readonly dataDir: string;
   /** Null unless the member has derived its name or address, which start-up then stores. */
   readonly derivedIdentity: DerivedIdentity | null;
@@ -161,7 +161,7 @@ export function buildConfig(given: Settings, problems: ConfigProblems): NodeConf
     featureGates: gates,
     memoryLimit,
     memory: memberBudget(memoryLimit),
-    memoryCapacity: memberCapacity(hardLimits(), memoryLimit),
+    memoryCapacity: new ResizableCapacity(memoryLimit),
     dataDir,
     derivedIdentity: identity,
     auth: readAuthConfig(read, problems),

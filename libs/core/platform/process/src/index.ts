@@ -79,7 +79,8 @@ export { CHECK_SETTINGS_VARIABLE, type ProcessLifecycle, earlyLogger } from './l
 export { enableNativeCrc32c } from './native-crc32c.js';
 export { parseYamlDocuments, yamlErrorAt } from './config/yaml-documents.js';
 export { hardLimits } from './memory/hard-limits.js';
-export { gatewayCapacity, memberCapacity } from './memory/memory-capacity.js';
+export { gatewayCapacity } from './memory/memory-capacity.js';
+export { ResizableCapacity } from './memory/resizable-capacity.js';
 export { anonymousBytes, loadLimit } from './memory/load-limit.js';
 export { minimizeMemory } from './memory/minimize-memory.js';
 export { SMALL_LIMIT_BYTES, applyMemoryBudget } from './memory/apply-budget.js';

@@ -1,7 +1,7 @@
-/** The limits that really end this process. `--memory-limit` and a cgroup's soft limit do not. */
-import { readFileSync } from 'node:fs';
+/** The limits that really end or stall this process. `--memory-limit` is not one of them. */
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
+import { type CgroupLimits, type ReadFile, cgroupLimits, readOrEmpty } from './cgroup-limit.js';
 
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
@@ -17,34 +17,40 @@ export interface HardLimits {
 }
 
 export interface LimitSources {
-  /** The lower of the cgroup's soft and hard limits, or else the machine's memory. */
+  /** What Node.js reports: the lower of the own cgroup's soft and hard limits, or else the machine's memory. */
   readonly constrainedBytes: number;
   readonly machineBytes: number;
   readonly heapSizeLimit: number;
   readonly nodeOptions: string;
-  /** Returns an empty string if the file cannot be read. */
-  read(path: string): string;
+  readonly read: ReadFile;
 }
 
 export function hardLimits(sources: LimitSources = processSources()): HardLimits {
+  const cgroup = cgroupLimits(sources.read);
   return {
-    totalBytes: Math.min(cgroupBytes(sources), sources.machineBytes),
+    totalBytes: Math.min(ownHardBytes(sources, cgroup), cgroup?.lowestBytes ?? Infinity),
+    heapBytes: oldGenerationBytes(sources),
+  };
+}
+
+/**
+ * The limits at which a member refuses to load its data. It tries to start above `memory.high` or the limit
+ * of a parent group, where it may survive with swap, because only a running member can be emptied.
+ */
+export function startupLimits(sources: LimitSources = processSources()): HardLimits {
+  return {
+    totalBytes: ownHardBytes(sources, cgroupLimits(sources.read)),
     heapBytes: oldGenerationBytes(sources),
   };
 }
 
 /** If the limit that Node.js reports is the soft one, returns the hard one. */
-function cgroupBytes({ constrainedBytes, read }: LimitSources): number {
-  const groups = read('/proc/self/cgroup');
-  const v1 = /^\d+:[^:]*\bmemory\b[^:]*:(.*)$/m.exec(groups)?.[1];
-  const [root, group, soft, hard] =
-    v1 === undefined
-      ? ['/sys/fs/cgroup', /^0::(.*)$/m.exec(groups)?.[1] ?? '', 'memory.high', 'memory.max']
-      : ['/sys/fs/cgroup/memory', v1, 'memory.soft_limit_in_bytes', 'memory.limit_in_bytes'];
-  // A container's own group is mounted at the root. The value `max` means no limit.
-  const bytesOf = (file: string): number =>
-    Number(read(`${root}${group}/${file}`) || read(`${root}/${file}`)) || Infinity;
-  return bytesOf(soft) === constrainedBytes ? bytesOf(hard) : constrainedBytes;
+function ownHardBytes(
+  { constrainedBytes, machineBytes }: LimitSources,
+  cgroup: CgroupLimits | null,
+): number {
+  const bytes = cgroup?.ownSoftBytes === constrainedBytes ? cgroup.ownHardBytes : constrainedBytes;
+  return Math.min(bytes, machineBytes);
 }
 
 /** V8 reports only the sum of both generations. By default, the old one gets half of the memory. */
@@ -72,7 +78,7 @@ function oldGenerationBytes({
   );
 }
 
-function processSources(): LimitSources {
+export function processSources(): LimitSources {
   const machineBytes = totalmem();
   return {
     constrainedBytes: Math.min(process.constrainedMemory() || Infinity, machineBytes),
@@ -82,12 +88,4 @@ function processSources(): LimitSources {
     nodeOptions: [process.env['NODE_OPTIONS'], ...process.execArgv].join(' '),
     read: readOrEmpty,
   };
-}
-
-export function readOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
 }

@@ -12,8 +12,9 @@ import {
   STATE_SHARE_MAX,
   memoryShare,
 } from '@conclave/base';
+import { readOrEmpty } from './cgroup-limit.js';
 import { processMemory } from './early-collector.js';
-import { type HardLimits, hardLimits, readOrEmpty } from './hard-limits.js';
+import { type HardLimits, startupLimits } from './hard-limits.js';
 import { memberCapacity } from './memory-capacity.js';
 
 const MIB = 2 ** 20;
@@ -29,7 +30,7 @@ export interface UsedMemory {
   collect(): void;
 }
 
-export function loadLimit(limits = hardLimits(), memory: UsedMemory = usedMemory()): LoadLimit {
+export function loadLimit(limits = startupLimits(), memory: UsedMemory = usedMemory()): LoadLimit {
   const capacity = memberCapacity(limits);
   const isAbove = (part: number): boolean => {
     const { heapBytes, totalBytes } = memory.used();

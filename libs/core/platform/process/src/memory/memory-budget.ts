@@ -8,6 +8,7 @@
 import { totalmem } from 'node:os';
 import { parseBytes } from '@conclave/base';
 import type { FlagSubset, FlagsOf } from '../flags/flag-table.js';
+import { cgroupLimits } from './cgroup-limit.js';
 
 const MIB = 2 ** 20;
 /** Node.js, the program and garbage that has not been collected yet. */
@@ -130,12 +131,15 @@ export const MEMORY_LIMIT_FLAG = [
 
 const LIMIT_BYTES_MIN = 128 * 2 ** 20;
 
-/** Node.js reads the limit from cgroup v1 or v2. Version 20 returns undefined if there is none. */
+/** Node.js reports only the limits of the process's own group, and 0 or undefined if there is none. */
 function hostMemory(): HostMemory {
   // The Compose files set this, because they cannot compute a size from the machine's memory.
   const fraction = Number(process.env['STACK_MEMORY_FRACTION']);
   return {
-    cgroupBytes: process.constrainedMemory() ?? 0,
+    cgroupBytes: Math.min(
+      process.constrainedMemory() || Infinity,
+      cgroupLimits()?.lowestBytes ?? Infinity,
+    ),
     machineBytes: totalmem(),
     ...(fraction > 0 && fraction < 1 && { fraction }),
   };

@@ -1,4 +1,4 @@
-import { UNLIMITED_MEMORY, encodeUtf8 } from '@conclave/base';
+import { type MemoryCapacity, UNLIMITED_MEMORY, encodeUtf8 } from '@conclave/base';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import {
   AlarmAction,
@@ -24,8 +24,8 @@ const KEY = encodeUtf8('k');
 const REFUSAL = `8 ${EtcdError.NO_SPACE}`;
 
 class MemoryBench extends Bench {
-  constructor() {
-    super({ memoryCapacity: SMALL });
+  constructor(memoryCapacity: MemoryCapacity = SMALL) {
+    super({ memoryCapacity });
     this.replica.raiseFeature(FEATURE_SUPPORTED);
   }
 
@@ -116,6 +116,33 @@ test('a member that is full of deleted keys accepts the put that lets a compacti
   expect(bench.alarms()).toBe(0);
   expect(put(1)).toBe(OK);
   expect(put(2)).toBe(OK);
+});
+
+function resizable(): { bench: MemoryBench; resize(factor: number): void } {
+  let totalBytes = SMALL.totalBytes;
+  const capacity = {
+    heapBytes: Infinity,
+    totalBytes,
+    refresh: () => void (capacity.totalBytes = totalBytes),
+  };
+  return { bench: new MemoryBench(capacity), resize: (factor) => void (totalBytes *= factor) };
+}
+
+test.each(['a poll', 'a put'])('a raised limit applies to %s right after a disarm', (first) => {
+  const { bench, resize } = resizable();
+  bench.fill(() => bench.status(PUT, { key: KEY }));
+  expect(bench.alarms()).toBe(1);
+  resize(2);
+  bench.disarm();
+  if (first === 'a put') expect(bench.status(PUT, { key: KEY })).toBe(OK);
+  expect(bench.alarms()).toBe(0);
+});
+
+test('a lowered limit raises the alarm', () => {
+  const { bench, resize } = resizable();
+  while (!bench.api.context.memory.isLow) bench.ok(PUT, { key: KEY });
+  resize(0.5);
+  expect(bench.alarms()).toBe(1);
 });
 
 test('a pending compaction prevents the alarm', () => {

@@ -46,14 +46,14 @@ export class SpaceGuard {
 
   /** Like `admit`, for a write that the quota does not limit. The next poll raises the alarm. */
   admitToMemory(call: Call): boolean {
-    if (this.#memory.ratio < 1) return true;
+    if (!this.#isMemoryFull()) return true;
     call.fail('no-space');
     return false;
   }
 
   /** A member's memory also fills with the writes that others accept, so it checks without a request. */
   poll(): void {
-    if (this.#isRaisingAlarm || this.#memory.ratio < 1 || this.#isRaised) return;
+    if (this.#isRaisingAlarm || !this.#isMemoryFull() || this.#isRaised) return;
     const { replica } = this.#ports;
     this.#isRaisingAlarm = true;
     // A member that is catching up may have yet to apply a compaction, or to finish one.
@@ -66,6 +66,13 @@ export class SpaceGuard {
           this.#raise('memory is full; raising alarm', this.#memory.logFields);
       });
     });
+  }
+
+  /** An operator may disarm the alarm right after raising the limit, before the next periodic refresh. */
+  #isMemoryFull(): boolean {
+    if (this.#memory.ratio < 1) return false;
+    if (!this.#isRaised) this.#memory.refreshLimit();
+    return this.#memory.ratio >= 1;
   }
 
   #fits(costBytes: number): boolean {

@@ -65,10 +65,16 @@ export class StateMemory {
     return { usage: this.#percent, kind, owner: this.#ownerOf(kind), advice: ADVICE[kind] };
   }
 
+  refreshLimit(): void {
+    this.#capacity.refresh?.();
+  }
+
   poll(nowMs: number): void {
+    const isDue = nowMs - this.#reportedMs >= REPORT_MS;
+    if (isDue) this.refreshLimit();
     const { ratio } = this;
     if (ratio >= SEARCH_RATIO) this.#prefix.step(this.#machine.store.index, this.#kind, nowMs);
-    if (nowMs - this.#reportedMs < REPORT_MS) return;
+    if (!isDue) return;
     this.#reportedMs = nowMs;
     const kind = this.#kind;
     // Reading the metrics needs no permission.
