@@ -225,11 +225,6 @@ export const TRANSPORT_ERRORS: readonly DocumentedError[] = [
   ['RESOURCE_EXHAUSTED', 'too many concurrent requests', `HTTP API only. ${RETRY}`],
   [
     'RESOURCE_EXHAUSTED',
-    'too much request data is in flight; try again later',
-    `HTTP API only. ${RETRY}`,
-  ],
-  [
-    'RESOURCE_EXHAUSTED',
     'the JSON message exceeds the limit of <limit> bytes',
     'HTTP API only. Send a smaller request.',
   ],

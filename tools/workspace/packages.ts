@@ -7,6 +7,7 @@ import { readJson } from './files.js';
 export const CORE_LAYERS = [
   'base',
   'protocol',
+  'memory',
   'raft',
   'state',
   'server',
@@ -19,7 +20,7 @@ export const CORE_LAYERS = [
 export const OUTER_LAYERS = ['gateway', 'discovery', 'optional', 'client', 'test-support', 'apps'];
 
 /** Packages in these layers always have the tag `pure`. Others can add it in their package.json. */
-const PURE_LAYERS = ['base', 'protocol', 'raft', 'state', 'server'];
+const PURE_LAYERS = ['base', 'protocol', 'memory', 'raft', 'state', 'server'];
 
 export interface Manifest {
   readonly name: string;

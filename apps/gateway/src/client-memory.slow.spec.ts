@@ -5,12 +5,11 @@ import {
   CLIENT_MEMORY_FULL,
   type CallHandler,
   EMPTY_METADATA,
-  type MemoryCapacity,
   Status,
-  UNLIMITED_MEMORY,
   encodeUtf8,
   peerAt,
 } from '@conclave/base';
+import { type MemoryCapacity, UNLIMITED_MEMORY } from '@conclave/memory';
 import { until } from '@conclave/testkit/until';
 import {
   KvService,
@@ -83,7 +82,7 @@ class Stage {
     this.cluster = new ApiCluster({ capacities }).settle();
     const urls = this.cluster.members.map(({ peerUrl }) => peerUrl);
     this.links = new MemoryLinks(this.cluster, urls, 1, gateway);
-    this.handler = withClientBudget(this.links.gateway.router, this.links.gateway.clients);
+    this.handler = withClientBudget(this.links.gateway.router, this.links.gateway.ledger.clients);
     this.link(0);
   }
 
@@ -109,7 +108,7 @@ class Stage {
 
   /** The usage of the gateway and the first member. */
   get ratios(): (number | undefined)[] {
-    return [this.links.gateway.clients, this.member(0).process?.api.clients].map(
+    return [this.links.gateway.ledger.clients, this.member(0).process?.api.ledger.clients].map(
       (budget) => budget?.usage.ratio,
     );
   }
@@ -221,8 +220,8 @@ describe('a client port', () => {
 
   beforeEach(async () => {
     stage = new Stage(small(4));
-    const { router, clients } = stage.links.gateway;
-    port = await new ClientPort(router, { clients }).listen();
+    const { router, ledger } = stage.links.gateway;
+    port = await new ClientPort(router, { ledger }).listen();
   });
 
   afterEach(() => port.close());
@@ -246,7 +245,7 @@ describe('a client port', () => {
   it.each(['/api/events?key=a', '/v2/keys/a?wait=true'])(
     'refuses %s before new connections, and releases both',
     async (path) => {
-      const { clients } = stage.links.gateway;
+      const { clients } = stage.links.gateway.ledger;
       const sockets: Socket[] = [];
       while (clients.usage.ratio < 1 && sockets.length < 500) await request(path, sockets);
       expect(clients.usage).toMatchObject({ kind: 'streams', owner: '127.0.0.1' });
@@ -260,10 +259,10 @@ describe('a client port', () => {
     const sockets: Socket[] = [];
     while ((await request('/version', sockets)) !== '' && sockets.length < 900);
     expect(sockets.slice(0, -1).filter(({ destroyed }) => destroyed)).toHaveLength(0);
-    expect(stage.links.gateway.clients.usage.ratio).toBeCloseTo(1, 2);
-    expect(stage.links.gateway.clients.usage).toMatchObject({ kind: 'connections' });
+    expect(stage.links.gateway.ledger.clients.usage.ratio).toBeCloseTo(1, 2);
+    expect(stage.links.gateway.ledger.clients.usage).toMatchObject({ kind: 'connections' });
     for (const socket of sockets) socket.destroy();
-    await until(() => stage.links.gateway.clients.usage.ratio < 0.05);
+    await until(() => stage.links.gateway.ledger.clients.usage.ratio < 0.05);
     expect(await request('/version', sockets)).toMatch(/^HTTP\/1.1 200/);
     sockets.at(-1)?.destroy();
   });

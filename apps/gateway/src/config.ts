@@ -10,14 +10,11 @@ import {
   type EndpointConfig,
   type Environment,
   type FlagReader,
-  type GatewayBudget,
   type HelpLevel,
   type LogConfig,
-  type MemoryLimit,
   type ServiceDefinition,
   dialTlsErrors,
   discoveryUrlErrors,
-  gatewayBudget,
   httpUrlErrors,
   listenUrlErrors,
   loadServiceConfig,
@@ -32,6 +29,7 @@ import {
   serviceUsage,
   splitDiscoveryUrls,
 } from '@conclave/process';
+import { type GatewayBudget, type MemoryLimit, gatewayBudget } from '@conclave/memory';
 import {
   DEFAULT_V2_CLIENT,
   type TokenClient,

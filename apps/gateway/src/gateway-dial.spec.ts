@@ -1,4 +1,5 @@
-import { BUSIEST_CLIENT_METRIC, MemoryGauge, Status, rejectCall } from '@conclave/base';
+import { BUSIEST_CLIENT_METRIC, Status, rejectCall } from '@conclave/base';
+import { MemoryGauge } from '@conclave/memory';
 import { BusiestClientGauge } from '@conclave/overload';
 import { LinkHost, LinkServer } from '@conclave/peer-links';
 import { GATEWAY_CATALOGUE, NODE_CATALOGUE, Telemetry } from '@conclave/telemetry';

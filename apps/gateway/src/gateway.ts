@@ -14,6 +14,7 @@ import {
   type PollLoop,
   type Pollable,
 } from '@conclave/base';
+import { gatewayPlan } from '@conclave/memory';
 import { GatewayCore, type RouterOptions, gatewayOptions } from '@conclave/gateway';
 import { MemberFinder } from '@conclave/discovery';
 import { ClientEndpoints } from '@conclave/client-endpoints';
@@ -31,14 +32,13 @@ import { gatewayDial } from './gateway-dial.js';
 import {
   SYSTEM_CLOCK,
   SYSTEM_SCHEDULER,
-  gatewayCapacity,
-  hardLimits,
   logListening,
   messageBytesMax,
   notifyStatus,
   loadSocketCalls,
   reportTlsSettings,
   heartbeat,
+  memoryHost,
 } from '@conclave/process';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { withAdvertisedUrls } from './advertised-urls.js';
@@ -46,7 +46,6 @@ import { ClusterView } from './cluster-view.js';
 import { type GatewayConfig, tokenClients } from './config.js';
 import { GatewayTls } from './gateway-tls.js';
 import { LearnedSettings } from './learned-settings.js';
-import { messageMemoryCheck } from './message-memory.js';
 
 /** Shutdown waits at most this long for the write sessions to be closed. */
 const CLOSE_SESSIONS_MS = 500;
@@ -124,8 +123,8 @@ export class Gateway {
       { ...ports, tls: tls.peers, certificates: tls, settings, telemetry, startBeat: beats.start },
       config.name,
     );
-    const memoryCapacity = gatewayCapacity(hardLimits());
-    const corePorts = { ...ports, memoryCapacity, dial, ready: () => this.#ready(), revoked: tls };
+    const memory = { memoryHost: memoryHost(gatewayPlan) };
+    const corePorts = { ...ports, ...memory, dial, ready: () => this.#ready(), revoked: tls };
     const core = (this.#core = new GatewayCore(options, corePorts, config.endpoints));
     this.#view = new ClusterView(core.router, core.links);
     this.#loop = heartbeat(periodicWork(core, beats), options.silentMs, ports);
@@ -143,13 +142,12 @@ export class Gateway {
       {
         ...config,
         advertiseClientURLs: config.advertiseClientUrls,
-        limits: { ...config.limits, checkMessageMemory: messageMemoryCheck(telemetry) },
         requestTimeoutMs: options.requestTimeoutMs,
         certificateIsUser: config.clientTls?.clientCertAuth ?? false,
       },
       {
         handler: this.#clientHandler(),
-        clients: core.clients,
+        ledger: core.ledger,
         view: this.#view,
         probe: telemetry,
         tracer,

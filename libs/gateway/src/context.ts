@@ -1,13 +1,13 @@
 /** The state that all calls of one router share. Calls have no other reference to the router. */
 import {
   type Probe,
-  type ResponseBudget,
   Status,
   type StatusCode,
   type TimerWheel,
   backoffMs,
   withJitter,
 } from '@conclave/base';
+import type { ResponseBudget } from '@conclave/memory';
 import type { RequestScheduler, RequestType } from '@conclave/overload';
 import { EtcdError } from '@conclave/wire';
 import type { ReadCache } from './cache/read-cache.js';

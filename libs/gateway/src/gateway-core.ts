@@ -2,8 +2,7 @@
  * A gateway without sockets: the router and its links. The gateway app adds client endpoints and a
  * WebSocket dialer. The simulator supplies its own.
  */
-import { type MemoryCapacity, UNLIMITED_MEMORY } from '@conclave/base';
-import { ClientBudget } from '@conclave/overload';
+import { type MemoryHost, MemoryLedger, fixedMemory } from '@conclave/memory';
 import { LinkPool } from './members/link-pool.js';
 import type { Dial, RevocationPort } from './members/link-ports.js';
 import type { RouterOptions, RouterPorts } from './options.js';
@@ -11,10 +10,13 @@ import { Router } from './router.js';
 
 /** The measured heap for a watch stream and its stream to a member. Other streams need less. */
 const STREAM_BYTES = 3_650;
+/** A request is retained for a retry, while its frames are sent. */
+const REQUEST_COPIES = 2;
+const NO_STATE = { heapBytes: 0, nativeBytes: 0 };
 
 export interface GatewayPorts extends RouterPorts {
-  /** The memory for clients and the router's caches. Unlimited by default. */
-  readonly memoryCapacity?: MemoryCapacity;
+  /** Unlimited by default. */
+  readonly memoryHost?: MemoryHost;
   readonly dial: Dial;
   readonly revoked?: RevocationPort;
   /** Called once, when a linked member first reports a leader. */
@@ -25,7 +27,7 @@ export class GatewayCore {
   readonly router: Router;
   readonly links: LinkPool;
   /** The host must pass it to the client endpoints, which charge it. */
-  readonly clients: ClientBudget;
+  readonly ledger: MemoryLedger;
   readonly #ports: GatewayPorts;
   #isReady = false;
 
@@ -33,13 +35,14 @@ export class GatewayCore {
   constructor(options: RouterOptions, ports: GatewayPorts, endpoints: readonly string[]) {
     this.#ports = ports;
     this.router = new Router(options, ports);
-    const capacity = ports.memoryCapacity ?? UNLIMITED_MEMORY;
-    this.clients = new ClientBudget({
-      capacity,
-      stateShare: () => 0,
-      cachedBytes: () => this.router.cachedBytes,
-      streamBytes: STREAM_BYTES,
+    this.ledger = new MemoryLedger({
+      host: ports.memoryHost ?? fixedMemory(),
+      scheduler: ports.scheduler,
       probe: ports.probe,
+      state: () => NO_STATE,
+      responseBytes: () => this.router.responseBytes,
+      requestCopies: REQUEST_COPIES,
+      streamBytes: STREAM_BYTES,
     });
     this.links = new LinkPool(options, ports, endpoints, this.router);
   }
@@ -47,7 +50,7 @@ export class GatewayCore {
   /** See `Router.tick`. */
   tick(): void {
     this.router.tick();
-    this.clients.poll(this.#ports.clock.monotonicMs());
+    this.ledger.poll(this.#ports.clock.monotonicMs());
     if (this.#isReady || !this.router.hasLeader) return;
     this.#isReady = true;
     this.#ports.ready();

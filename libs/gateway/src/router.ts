@@ -119,6 +119,11 @@ export class Router implements CallHandler {
     return this.#context.cache.bytes + this.#sharing.retainedBytes;
   }
 
+  /** The memory that large responses have reserved. */
+  get responseBytes(): number {
+    return this.#context.responses.bytes;
+  }
+
   /** The writes and removals of lock keys that are in flight. */
   get pendingLockWrites(): number {
     return this.#lockQueues.keys.pendingWrites;

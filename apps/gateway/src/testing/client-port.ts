@@ -45,7 +45,7 @@ export class ClientPort {
   #url = '';
   #channels: Record<'gRPC' | 'WebSocket', Channel & { close(): void }> | null = null;
 
-  constructor(handler: CallHandler, budget: Pick<ClientEndpointsPorts, 'clients'> = {}) {
+  constructor(handler: CallHandler, budget: Pick<ClientEndpointsPorts, 'ledger'> = {}) {
     const ports = { handler: this.#counted(handler), view: new StubMember(), probe: NO_PROBE };
     const optional = [socketEndpoint, jsonEndpoint, plainEndpoint(), v2Endpoint];
     this.#endpoints = new ClientEndpoints(

@@ -1,5 +1,6 @@
 /** A production gateway, and links between members, on the virtual time of an in-memory cluster. */
-import { type CallHandler, NO_PROBE, Random, UNLIMITED_MEMORY, peerAt } from '@conclave/base';
+import { type CallHandler, NO_PROBE, Random, peerAt } from '@conclave/base';
+import { fixedMemory, UNLIMITED_MEMORY } from '@conclave/memory';
 import { MuxClient, type MuxClientEvents, MuxServer } from '@conclave/call-mux';
 import { type DialOwner, GatewayCore, gatewayOptions } from '@conclave/gateway';
 import type { MembersFrame } from '@conclave/wire';
@@ -58,7 +59,7 @@ export class MemoryLinks {
         return { close() {} };
       },
       ready() {},
-      memoryCapacity,
+      memoryHost: fixedMemory(memoryCapacity),
     };
     this.gateway = new GatewayCore(OPTIONS, ports, urls);
   }

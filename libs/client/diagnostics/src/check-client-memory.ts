@@ -1,5 +1,5 @@
 /** Checks the memory of members and gateways for watches, streams and connections. */
-import { MEMORY_WARNING_RATIO } from '@conclave/base';
+import { MEMORY_WARNING_RATIO } from '@conclave/memory';
 import { type ClusterFacts, type Finding, gatewayDisplayName, serversOf } from './facts.js';
 import { type ServerMemory, memoryText, memoryUsage, serverMemory } from './memory-usage.js';
 

@@ -1,5 +1,6 @@
 /** Checks the memory for the replicated state, which raises the NOSPACE alarm as the storage quota does. */
-import { MEMORY_WARNING_RATIO, escapeText } from '@conclave/base';
+import { escapeText } from '@conclave/base';
+import { MEMORY_WARNING_RATIO } from '@conclave/memory';
 import { DELETE_PREFIX, DISARM, LIST_LEASES, REVOKE_LEASE, compact } from './advice/actions.js';
 import { type Advice, advice } from './advice/advice.js';
 import {

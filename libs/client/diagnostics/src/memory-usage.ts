@@ -1,5 +1,6 @@
 /** Reads and describes `conclave_memory_usage_ratio`. */
-import { type MemoryBudgetName, type MemoryUsage, escapeText } from '@conclave/base';
+import { escapeText } from '@conclave/base';
+import type { MemoryBudgetName, MemoryUsage } from '@conclave/memory';
 import type { MetricsText, Sample } from './metrics-text.js';
 
 /** All texts are escaped for display. */

@@ -35,23 +35,15 @@ export {
 export { listOf, plural } from './phrases.js';
 export { quorumOf } from './quorum.js';
 export { CLIENT_MEMORY_FULL, UNCOUNTED_WATCHES, type WatchMemory } from './calls/watch-memory.js';
-export { MemoryGauge } from './metrics/memory-gauge.js';
 export {
-  type Footprint,
-  type LoadLimit,
-  type Tally,
-  MEMORY_WARNING_RATIO,
-  type MemoryBudgetName,
-  type MemoryCapacity,
-  type MemoryUsage,
-  MAP_ENTRY_BYTES,
-  STATE_SHARE_MAX,
-  STRING_BYTES,
-  TYPED_ARRAY,
-  UNLIMITED_MEMORY,
-  memoryShare,
-  residentBytes,
-} from './memory-capacity.js';
+  type RequestAccount,
+  type RequestMemory,
+  type RequestTicket,
+  SMALL_REQUEST_BYTES,
+  type TicketHolder,
+  UNCOUNTED_REQUESTS,
+  UNCOUNTED_TICKET,
+} from './calls/request-memory.js';
 export { Fifo } from './collections/fifo.js';
 export { DeadlineHeap, type HeapItem } from './collections/deadline-heap.js';
 export { DeadlineWheel, type Ticker } from './collections/deadline-wheel.js';
@@ -62,13 +54,6 @@ export { secretText, trimSecret } from './text/secret-text.js';
 export { jsonText, quoteText, quotedBytes } from './text/quote-text.js';
 export { ResponseCache, keyHash } from './collections/response-cache.js';
 export { ChunkedMessage } from './calls/chunked-message.js';
-export {
-  type BudgetHolder,
-  type EvictionReason,
-  RESPONSE_MEMORY_EXHAUSTED,
-  RESPONSE_NOT_SENT,
-  ResponseBudget,
-} from './calls/response-budget.js';
 export { type MessageSource, StreamedMessage } from './calls/streamed-message.js';
 export { NumberMap } from './collections/number-map.js';
 export { invisibleCharacterIn } from './text/invisible-character.js';
@@ -109,6 +94,7 @@ export {
   type Metadata,
   RESUMABLE,
   type RequestHeaders,
+  hostOf,
 } from './calls/request-headers.js';
 export {
   type CallHandler,

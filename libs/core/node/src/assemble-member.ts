@@ -70,6 +70,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
           startBeat: beats.start,
           isIdle: (): boolean => member.replica.isIdle(),
           fallbackHost: config.peerFallbackHost,
+          requestAccount: () => member.api.ledger.requests.account(),
           settings: config,
           proof,
           runsUnsupportedRelease: (id: bigint) => runsUnsupportedRelease(context, id),
@@ -195,16 +196,12 @@ export function createClientEndpoints(parts: MemberParts): ClientEndpoints {
   return new ClientEndpoints(
     {
       ...config,
-      limits: {
-        ...config.limits,
-        checkMessageMemory: (bytes) => member.api.context.requestMemory.checkSize(bytes),
-      },
       requestTimeoutMs: requestTimeoutMs(config.electionMs),
       certificateIsUser: config.clientTls?.clientCertAuth ?? false,
     },
     {
       handler: parts.observeCalls(member.api),
-      clients: member.api.clients,
+      ledger: member.api.ledger,
       view,
       probe: telemetry,
       tracer,

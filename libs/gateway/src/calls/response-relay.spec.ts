@@ -1,4 +1,5 @@
-import { RESPONSE_MEMORY_EXHAUSTED, Status } from '@conclave/base';
+import { Status } from '@conclave/base';
+import { RESPONSE_MEMORY_EXHAUSTED } from '@conclave/memory';
 import { RangeRequest } from '@conclave/wire';
 import { KIB, Sender, response, setUp } from '../testing/large-lists.js';
 

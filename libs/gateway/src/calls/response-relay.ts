@@ -11,17 +11,19 @@
  * it matches only if nothing was written.
  */
 import {
-  type BudgetHolder,
   type FragmentFlow,
   type MessageSource,
-  RESPONSE_MEMORY_EXHAUSTED,
-  RESPONSE_NOT_SENT,
-  ResponseBudget,
   Status,
   type StatusCode,
   StreamedMessage,
   crc32c,
 } from '@conclave/base';
+import {
+  type BudgetHolder,
+  RESPONSE_MEMORY_EXHAUSTED,
+  RESPONSE_NOT_SENT,
+  ResponseBudget,
+} from '@conclave/memory';
 import { EtcdError, FieldScanner } from '@conclave/wire';
 import type { RouterPorts } from '../options.js';
 

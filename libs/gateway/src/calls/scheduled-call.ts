@@ -15,10 +15,9 @@ import {
   type RequestType,
   type ScheduledRequest,
   type Ticket,
-  overloadStatus,
   requestTypeOf,
 } from '@conclave/overload';
-import { EtcdError, type Priority } from '@conclave/wire';
+import { EtcdError, type Priority, overloadStatus } from '@conclave/wire';
 import type { RouterContext } from '../context.js';
 import type { RouterOptions, RouterPorts } from '../options.js';
 import type { ListSharing, SharingList } from './list-sharing.js';

@@ -3,14 +3,12 @@
  * toward the response budget until the last client has finished. It is evicted only if all remaining
  * clients have stalled.
  */
+import { ChunkedMessage, Status, StreamedMessage } from '@conclave/base';
 import {
   type BudgetHolder,
-  ChunkedMessage,
   RESPONSE_MEMORY_EXHAUSTED,
   type ResponseBudget,
-  Status,
-  StreamedMessage,
-} from '@conclave/base';
+} from '@conclave/memory';
 
 const CHUNK_BYTES_MAX = 1024 * 1024;
 

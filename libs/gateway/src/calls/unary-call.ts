@@ -3,13 +3,13 @@ import {
   ChunkedMessage,
   type EndOrigin,
   type FragmentFlow,
-  RESPONSE_MEMORY_EXHAUSTED,
   Status,
   type StatusCode,
   type StreamedMessage,
   type UnaryResponder,
   type UnaryServerCall,
 } from '@conclave/base';
+import { RESPONSE_MEMORY_EXHAUSTED } from '@conclave/memory';
 import { KvService } from '@conclave/wire';
 import type { RouterContext } from '../context.js';
 import { responseRevision } from '../protobuf/scanner.js';

@@ -1,55 +1,79 @@
 /** Buffers request bodies for the plain HTTP API and the v2 API. */
-import type { IncomingMessage } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { type RequestMemory, Status } from '@conclave/base';
 
 export interface BodyLimits {
   readonly bodyBytesMax: number;
-  /** The total size of all partly received bodies. */
-  readonly heldBytesMax: number;
   /** The time allowed for receiving one body. */
   readonly bodyMs: number;
 }
 
 export type Body = Buffer | 'too-large' | 'too-many' | 'too-slow';
 
-/** Buffers complete request bodies, with a limit on each and on their total. */
+/** Returns `Content-Length`, which Node.js has validated, or null. */
+export function bodyLength({ headers }: IncomingMessage): number | null {
+  const length = headers['content-length'];
+  return length === undefined ? null : Number(length);
+}
+
+/** Buffers complete request bodies. One that does not fit into memory waits unread. */
 export class BodyReader {
   readonly #limits: BodyLimits;
-  #heldBytes = 0;
+  readonly #memory: RequestMemory;
 
-  constructor(limits: BodyLimits) {
+  constructor(limits: BodyLimits, memory: RequestMemory) {
     this.#limits = limits;
+    this.#memory = memory;
   }
 
-  /** Calls `done` once, or `closed` if the client disconnects first. Any further input is discarded. */
-  read(request: IncomingMessage, done: (body: Body) => void, closed?: () => void): void {
-    const { bodyBytesMax, heldBytesMax, bodyMs } = this.#limits;
+  /**
+   * Calls `done` once, or `closed` if the client disconnects first. Any further input is discarded. The body
+   * counts until `response` closes.
+   */
+  read(response: ServerResponse, done: (body: Body) => void, closed?: () => void): void {
+    const { bodyBytesMax, bodyMs } = this.#limits;
+    const request = response.req;
+    const length = bodyLength(request);
+    if (response.destroyed) return closed?.();
+    if (length !== null && length > bodyBytesMax) return done('too-large');
     const chunks: Buffer[] = [];
     let bytes = 0;
-    const release = (): void => {
+    let isReading = true;
+    const ticket = this.#memory.account().ticket('', {
+      admitted: () => void request.resume(),
+      abort: (code) => end(code === Status.INVALID_ARGUMENT ? 'too-large' : 'too-many'),
+    });
+    const stop = (): void => {
+      isReading = false;
       clearTimeout(timer);
-      this.#heldBytes -= bytes;
-      bytes = 0;
-      request.off('data', onData).off('end', onEnd).off('close', onClose);
-      request.resume();
+      request.off('data', onData).off('end', onEnd).off('close', onClose).resume();
     };
     const end = (body: Body): void => {
-      release();
+      stop();
+      chunks.length = 0;
+      if (typeof body === 'string') ticket.release();
+      else ticket.delivered(bytes);
       done(body);
+    };
+    const admit = (): void => {
+      if (!ticket.admits(bytes, length) && isReading) request.pause();
     };
     const onData = (chunk: Buffer): void => {
       bytes += chunk.length;
-      this.#heldBytes += chunk.length;
+      chunks.push(chunk);
       if (bytes > bodyBytesMax) end('too-large');
-      else if (this.#heldBytes > heldBytesMax) end('too-many');
-      else chunks.push(chunk);
+      else admit();
     };
     const onClose = (): void => {
-      release();
+      stop();
+      ticket.release();
       closed?.();
     };
     const onEnd = (): void =>
       end(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks));
     const timer = setTimeout(() => end('too-slow'), bodyMs).unref();
+    response.once('close', () => ticket.release());
     request.on('data', onData).once('end', onEnd).once('close', onClose);
+    admit();
   }
 }

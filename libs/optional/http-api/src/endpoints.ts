@@ -7,8 +7,8 @@ import { JsonSockets } from './json/json-sockets.js';
 import { CLIENT_SOCKET_PATH, ClientSockets, socketLimits } from './socket/client-sockets.js';
 
 /** Serves JSON under `/v3/` (`--enable-grpc-gateway`). */
-export const jsonEndpoint: EndpointFactory = ({ limits, services, guard }) => {
-  const json = new JsonGateway(limits.derive(jsonGatewayLimits), services);
+export const jsonEndpoint: EndpointFactory = ({ limits, services, requests, guard }) => {
+  const json = new JsonGateway(limits.derive(jsonGatewayLimits), services, requests);
   const sockets = new JsonSockets(json, guard);
   return {
     handle: (request, response, path) => json.handle(request, response, path),
@@ -20,11 +20,19 @@ export const jsonEndpoint: EndpointFactory = ({ limits, services, guard }) => {
   };
 };
 
-export const socketEndpoint: EndpointFactory = ({ limits, services, guard, view, probe }) => {
+export const socketEndpoint: EndpointFactory = ({
+  limits,
+  services,
+  requests,
+  guard,
+  view,
+  probe,
+}) => {
   const version = (): string => view.versions().server;
   const sockets = new ClientSockets(limits.derive(socketLimits), {
     guard,
     services,
+    requests,
     probe,
     version,
   });

@@ -77,3 +77,8 @@ export interface RequestHeaders {
  * the read revision in the first message; clients normally receive it in the last.
  */
 export const RESUMABLE = 'conclave-resumable';
+
+/** Removes the port from a client's address. */
+export function hostOf(address: string): string {
+  return address.replace(/:\d+$/, '');
+}

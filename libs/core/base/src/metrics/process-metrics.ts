@@ -90,6 +90,15 @@ export const CONCLAVE_METRICS = [
     'Total number of large responses that were rejected, or evicted because of a slow reader.',
     { reason: ['rejected', 'stalled', 'compaction'] },
   ),
+  gauge('conclave_request_memory_bytes', 'Memory that is counted for requests in progress.'),
+  gauge(
+    'conclave_requests_waiting_for_memory',
+    'Number of large requests that are waiting for memory.',
+  ),
+  counter(
+    'conclave_requests_refused_for_memory_total',
+    'Total number of requests that were refused because they did not fit into memory.',
+  ),
   gauge('conclave_router_links', 'Number of members that this gateway is connected to.'),
   gauge(
     'conclave_router_open_calls',

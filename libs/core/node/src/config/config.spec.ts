@@ -355,8 +355,8 @@ describe('change feed', () => {
 
 test('a member without flags has the default settings of the member library', () => {
   // The capacity follows the machine.
-  const memoryCapacity = { heapBytes: expect.any(Number), totalBytes: expect.any(Number) };
-  expect(loadConfig([], {})).toMatchObject({ config: { ...SETTINGS_DEFAULT, memoryCapacity } });
+  const memoryHost = expect.anything();
+  expect(loadConfig([], {})).toMatchObject({ config: { ...SETTINGS_DEFAULT, memoryHost } });
 });
 
 test('flag names and types are checked at compile time', () => {

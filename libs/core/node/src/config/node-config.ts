@@ -1,23 +1,26 @@
 import { isIP } from 'node:net';
-import { type MemoryCapacity } from '@conclave/base';
+import {
+  type MemoryHost,
+  memberPlan,
+  type MemberBudget,
+  type MemoryLimit,
+  memberBudget,
+} from '@conclave/memory';
 import {
   type ConfigProblems,
   type EndpointConfig,
   FlagReader,
   type LogConfig,
-  type MemberBudget,
-  type MemoryLimit,
   NO_TRACING_FLAGS,
-  ResizableCapacity,
   type Settings,
   type TracingFlags,
   dialTlsErrors,
-  memberBudget,
   parseDurationMs,
   readDialFiles,
   readEndpointConfig,
   readLogConfig,
   readMemoryLimit,
+  memoryHost,
 } from '@conclave/process';
 import { canReusePort } from '@conclave/sockets';
 import { type MemberSettings, SETTINGS_DEFAULT, WRITE_BYTES_MAX } from '@conclave/member';
@@ -57,7 +60,7 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly featureGates: ReadonlySet<string>;
   readonly memoryLimit: MemoryLimit;
   readonly memory: MemberBudget;
-  readonly memoryCapacity: MemoryCapacity;
+  readonly memoryHost: MemoryHost;
   readonly dataDir: string;
   /** Null unless the member has derived its name or address, which start-up then stores. */
   readonly derivedIdentity: DerivedIdentity | null;
@@ -161,7 +164,7 @@ export function buildConfig(given: Settings, problems: ConfigProblems): NodeConf
     featureGates: gates,
     memoryLimit,
     memory: memberBudget(memoryLimit),
-    memoryCapacity: new ResizableCapacity(memoryLimit),
+    memoryHost: memoryHost((limits) => memberPlan(limits, memoryLimit)),
     dataDir,
     derivedIdentity: identity,
     auth: readAuthConfig(read, problems),

@@ -1,7 +1,15 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { CallHandler, Channel, Clock, Probe, Random, Tracer } from '@conclave/base';
+import type {
+  CallHandler,
+  Channel,
+  Clock,
+  Probe,
+  Random,
+  Tracer,
+  RequestAccount,
+} from '@conclave/base';
 import {
   DEFAULT_LINK_OPTIONS,
   type GatewayProof,
@@ -32,6 +40,7 @@ export interface PeerNetworkPorts {
   readonly fallbackHost: string;
   readonly startBeat: SharedBeats['start'];
   readonly isIdle: () => boolean;
+  readonly requestAccount: () => RequestAccount;
   /** Wraps the handler for the calls of gateways. */
   readonly observeCalls: (handler: CallHandler) => CallHandler;
   readonly needsClientAddresses: boolean;

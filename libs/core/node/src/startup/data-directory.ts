@@ -169,6 +169,7 @@ export class DataDirectory implements StartupDisk {
     skipEntry: string,
   ): Promise<OpenedMember> {
     const { config, telemetry: probe, hooks } = this.#context;
+    const capacity = config.memoryHost.plan().state;
     const options = {
       logSegmentBytes: config.logSegmentBytes,
       store: {
@@ -177,8 +178,8 @@ export class DataDirectory implements StartupDisk {
         spareBytes: config.memory.spareBytes,
         smallIndexKeys: Math.min(
           KV_OPTIONS.smallIndexKeys,
-          config.memoryCapacity.totalBytes / BYTES_PER_UNPACKED_KEY,
-          config.memoryCapacity.heapBytes / BYTES_PER_UNPACKED_KEY,
+          capacity.totalBytes / BYTES_PER_UNPACKED_KEY,
+          capacity.heapBytes / BYTES_PER_UNPACKED_KEY,
         ),
         responseBytesMax: config.memory.responseBytes,
       },

@@ -79,20 +79,11 @@ export { CHECK_SETTINGS_VARIABLE, type ProcessLifecycle, earlyLogger } from './l
 export { enableNativeCrc32c } from './native-crc32c.js';
 export { parseYamlDocuments, yamlErrorAt } from './config/yaml-documents.js';
 export { hardLimits } from './memory/hard-limits.js';
-export { gatewayCapacity } from './memory/memory-capacity.js';
-export { ResizableCapacity } from './memory/resizable-capacity.js';
-export { anonymousBytes, loadLimit } from './memory/load-limit.js';
+export { anonymousBytes, memoryHost } from './memory/memory-host.js';
+export { loadLimit } from './memory/load-limit.js';
 export { minimizeMemory } from './memory/minimize-memory.js';
 export { SMALL_LIMIT_BYTES, applyMemoryBudget } from './memory/apply-budget.js';
-export {
-  type GatewayBudget,
-  MEMORY_LIMIT_FLAG,
-  type MemberBudget,
-  type MemoryLimit,
-  gatewayBudget,
-  memberBudget,
-  readMemoryLimit,
-} from './memory/memory-budget.js';
+export { MEMORY_LIMIT_FLAG, readMemoryLimit } from './memory/memory-limit.js';
 export { runService } from './run-service.js';
 export {
   type Environment,

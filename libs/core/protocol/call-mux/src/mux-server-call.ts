@@ -11,6 +11,9 @@ import {
   Status,
   type StatusCode,
   StreamedMessage,
+  type RequestAccount,
+  type RequestTicket,
+  type TicketHolder,
 } from '@conclave/base';
 import { EtcdError, copyOf } from '@conclave/wire';
 import type { CallScheduler } from './call-scheduler.js';
@@ -24,6 +27,7 @@ export interface MuxServerContext {
   readonly options: CallsOptions;
   readonly scheduler: CallScheduler;
   readonly budget: LinkBudget;
+  readonly account: RequestAccount;
   readonly deadlines: DeadlineWheel | null;
   requestCreditBytes: number;
   /** Whether the client supports `length` frames. */
@@ -32,12 +36,15 @@ export interface MuxServerContext {
   onFinished(callId: number): unknown;
 }
 
-export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, Timer {
+export class MuxServerCall
+  implements ServerCall, OutboundEvents, InboundOwner, TicketHolder, Timer
+{
   readonly headers: RequestHeaders;
   timerBucket = -1;
   readonly #callId: number;
   readonly #context: MuxServerContext;
   readonly #out: OutboundQueue;
+  readonly #ticket: RequestTicket;
   /** Created on demand. A single-frame request needs it only if the handler pauses. */
   #in: InboundMessages | null = null;
   /** Null until the handler's `open` has returned. */
@@ -48,6 +55,11 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
   #isSingleFrame = false;
   /** The size of a single-frame request, which counts against the budget. */
   #heldBytes = 0;
+  /** The part of the current message that has arrived. During a wait, it includes later messages. */
+  #receivedBytes = 0;
+  #isInsideMessage = false;
+  #awaitsMemory = false;
+  #isPaused = false;
   #streamed: StreamedMessage | null = null;
 
   constructor(callId: number, headers: RequestHeaders, context: MuxServerContext) {
@@ -55,10 +67,11 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     this.headers = headers;
     this.#context = context;
     this.#out = new OutboundQueue(callId, context.options.callCreditBytes, this);
+    this.#ticket = context.account.ticket(headers.method, this);
   }
 
   begin(handler: CallHandler): void {
-    if (this.#isExpired()) return;
+    if (!this.#ticket.admits(0, null) || this.#isExpired()) return;
     this.#events = handler.open(this);
   }
 
@@ -73,7 +86,9 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     budget.held += message.length;
     this.begin(handler);
     if (this.#isFinished) return;
-    this.message(message.length <= COPY_BYTES_MAX ? copyOf(message) : message);
+    this.#admit(message.length, true);
+    if (this.#awaitsMemory) this.#input().data(message, true);
+    else this.message(message.length <= COPY_BYTES_MAX ? copyOf(message) : message);
     if (this.#in === null) this.#notifyHalfClosed();
     else this.#in.finish(() => this.#notifyHalfClosed());
   }
@@ -98,7 +113,8 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
   // Called by the handler.
 
   send(message: Uint8Array): boolean {
-    return this.#isFinished || this.#context.scheduler.message(this.#out, message);
+    if (this.#isFinished || !this.#ticket.responds(message.length)) return true;
+    return this.#context.scheduler.message(this.#out, message);
   }
 
   get acceptsStreamed(): boolean {
@@ -107,7 +123,9 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
 
   sendChunked(message: ChunkedMessage): boolean {
     if (this.#isFinished) return true;
-    if (message instanceof StreamedMessage) this.#follow(message);
+    const isStreamed = message instanceof StreamedMessage;
+    if (!this.#ticket.responds(isStreamed ? 0 : message.length)) return true;
+    if (isStreamed) this.#follow(message);
     return this.#context.scheduler.message(this.#out, message);
   }
 
@@ -141,18 +159,36 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
   }
 
   pauseInput(): void {
+    this.#isPaused = true;
     if (!this.#isFinished) this.#input().pause();
   }
 
   resumeInput(): void {
-    this.#in?.resume();
+    this.#isPaused = false;
+    if (!this.#awaitsMemory) this.#in?.resume();
+  }
+
+  admitted(): void {
+    this.#awaitsMemory = false;
+    if (!this.#isInsideMessage) this.#receivedBytes = 0;
+    if (!this.#isPaused) this.#in?.resume();
+  }
+
+  /** The length of a message is known only at its end. While it waits, the client gets no credit. */
+  #admit(fragmentBytes: number, isLast: boolean): void {
+    const bytes = (this.#receivedBytes += fragmentBytes);
+    this.#isInsideMessage = !isLast;
+    this.#awaitsMemory = !this.#ticket.admits(bytes, isLast ? bytes : null);
+    if (this.#awaitsMemory) this.#input().pause();
+    else if (isLast) this.#receivedBytes = 0;
   }
 
   // Called for frames from the client.
 
   data(fragment: Uint8Array, last: boolean): 'ok' | 'over-credit' | 'bad-order' {
     if (this.#isSingleFrame) return 'bad-order';
-    if (this.#isFinished && this.#in === null) return 'ok';
+    if (!this.#isFinished) this.#admit(fragment.length, last);
+    if (this.#isFinished) return 'ok';
     const outcome = this.#input().data(fragment, last);
     if (outcome !== 'too-large') return outcome;
     this.abort(
@@ -178,7 +214,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     this.#context.scheduler.drop(this.#out);
     this.#streamed?.cancel();
     this.#finish();
-    this.#context.onFinished(this.#callId);
+    this.ended();
     if (!wasFinished) this.#events?.cancelled();
   }
 
@@ -197,7 +233,9 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
   // Called by the inbound and outbound queues.
 
   message(bytes: Uint8Array): void {
-    if (!this.#isFinished) this.#events?.message(bytes);
+    if (this.#isFinished) return;
+    this.#ticket.delivered(bytes.length);
+    this.#events?.message(bytes);
   }
 
   credit(bytes: number): void {
@@ -210,6 +248,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
 
   /** The final frame has been sent. */
   ended(): void {
+    this.#ticket.release();
     this.#context.onFinished(this.#callId);
   }
 

@@ -4,7 +4,7 @@
  * A call counts as open until its `end` frame has been sent, so a client that never reads cannot
  * accumulate more than `callsMax`. Closing the connection cancels every call.
  *
- * A request that arrives in one frame goes to the method's `UnaryHandler`, if there is one.
+ * A small request that arrives in one frame goes to the method's `UnaryHandler`, if there is one.
  * Handlers are flushed after each socket message.
  */
 import {
@@ -21,6 +21,8 @@ import {
   StreamedMessage,
   type UnaryHandler,
   withWriteSequence,
+  SMALL_REQUEST_BYTES,
+  UNCOUNTED_REQUESTS,
 } from '@conclave/base';
 import {
   EtcdError,
@@ -80,6 +82,7 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
       options,
       scheduler: this.#scheduler,
       budget: new LinkBudget(options.linkBytesMax),
+      account: ports.account ?? UNCOUNTED_REQUESTS.account(),
       deadlines: ports.deadlines,
       requestCreditBytes: options.callCreditBytes,
       sendsLengths: false,
@@ -196,12 +199,15 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
     const entry = this.#headerTable.get(headersIndex);
     if (entry === undefined) return this.#socket.destroy(UNKNOWN_HEADERS_TEXT, 'violation');
     const isExpired = timeoutMs !== null && timeoutMs <= 0;
-    const handler = isExpired ? null : this.#unaryHandlerFor(entry);
+    const mayWait = message.length > SMALL_REQUEST_BYTES;
+    const handler = isExpired || mayWait ? null : this.#unaryHandlerFor(entry);
     if (handler !== null) {
       if (!this.#mayOpen(callId)) return;
-      const { budget } = this.#context;
-      if (budget.held + message.length > budget.max) return this.#refuse(callId);
+      const { budget, account } = this.#context;
+      if (budget.held + message.length > budget.max || !account.hold(message.length))
+        return this.#refuse(callId);
       const unaryCall = handler.handle(this, callId, message, timeoutMs, writeSequence);
+      if (unaryCall.isFinished) account.free(message.length);
       return this.#track(unaryCall, handler, timeoutMs);
     }
     const { method } = entry;
@@ -248,6 +254,7 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
   #untrack({ callId, requestBytes }: UnaryServerCall): number {
     if (this.#unaryCalls.delete(callId)) {
       this.#context.budget.held -= requestBytes;
+      this.#context.account.free(requestBytes);
       this.#deadlines?.remove(callId);
     }
     return callId;
@@ -315,10 +322,9 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
     this.#closed = true;
     const calls = [...this.#calls.values()];
     for (const call of calls) call.cancelled();
-    const unaryCall = this.#unaryCalls.values();
-    this.#unaryCalls.clear();
-    this.#deadlines?.clear();
-    for (const call of unaryCall) call.cancel();
+    const unaryCalls = this.#unaryCalls.values();
+    for (const call of unaryCalls) this.#untrack(call);
+    for (const call of unaryCalls) call.cancel();
     this.#onClosed(reason);
   }
 }

@@ -1,4 +1,4 @@
-import type { DeadlineWheel, Scheduler } from '@conclave/base';
+import type { DeadlineWheel, Scheduler, RequestAccount } from '@conclave/base';
 
 /** The limits of one connection. Sizes are in bytes. */
 export interface CallsOptions {
@@ -28,6 +28,8 @@ export interface CallsPorts {
   readonly nowMs?: () => number;
   /** Enforces deadlines. Null if the code that opens the calls enforces them. */
   readonly deadlines: DeadlineWheel | null;
+  /** The memory for the requests that a server receives. */
+  readonly account?: RequestAccount | undefined;
   /** Rate-limits the peer's cancellations. Returning false closes the connection. */
   allowsCancel?(): boolean;
 }

@@ -12,7 +12,7 @@ export {
   type MethodShape,
   type MethodTarget,
 } from './method-table.js';
-export { METHOD_ROWS, METHOD_ROWS_BY_PATH, type MethodRow } from './methods.js';
+export { METHOD_ROWS, METHOD_ROWS_BY_PATH, type MethodRow, overloadStatus } from './methods.js';
 export type { Codec, MethodDescriptor } from './protobuf/codec.js';
 export { describeRequest } from './describe-request.js';
 export type { EnumShape, FieldKind, FieldShape, MessageShape } from './protobuf/shape.js';

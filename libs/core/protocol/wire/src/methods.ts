@@ -5,6 +5,7 @@
  * not compile, so an RPC cannot be left unprotected by omission. The handlers are in the `api`
  * package.
  */
+import { Status, type StatusCode } from '@conclave/base';
 import {
   AuthService,
   CertificatesService,
@@ -86,3 +87,11 @@ export const METHOD_ROWS: readonly MethodRow[] = [
 export const METHOD_ROWS_BY_PATH: ReadonlyMap<string, MethodRow> = new Map(
   METHOD_ROWS.map((row) => [row.path, row]),
 );
+
+/**
+ * The status of a rejected call. Gateways of every version treat RESOURCE_EXHAUSTED as a rejection before
+ * the proposal, but for a login, released SDKs take it for invalid credentials.
+ */
+export function overloadStatus(method: string): StatusCode {
+  return method === AuthService.authenticate.path ? Status.UNAVAILABLE : Status.RESOURCE_EXHAUSTED;
+}

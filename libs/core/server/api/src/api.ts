@@ -13,10 +13,10 @@ import {
   type UnaryHandler,
   assert,
   collectUnary,
-  memoryShare,
   rejectCall,
 } from '@conclave/base';
-import { ClientBudget, withClientBudget } from '@conclave/overload';
+import type { MemoryLedger } from '@conclave/memory';
+import { withClientBudget } from '@conclave/overload';
 import { METHODS } from '@conclave/wire';
 import type { Cancel, ReplicaView } from '@conclave/replica';
 import { HeldStream, awaitAdmission, mayBegin } from './call/admission.js';
@@ -31,9 +31,6 @@ import type { CallListener } from './call/unary-call.js';
 
 const SERVICES: ReadonlySet<string> = new Set(METHODS.map((method) => method.service));
 
-/** The measured heap for a watch stream, which is the largest kind. */
-const STREAM_BYTES = 2_850;
-
 /** What an optional feature adds to the API. */
 export interface ApiAttachment {
   /** See `implement`. A method that is not attached returns UNIMPLEMENTED. */
@@ -44,20 +41,14 @@ export interface ApiAttachment {
 
 export class Api implements CallHandler {
   readonly context: ApiContext;
-  /** `behind` charges it for the calls on links. The host must pass it to the client endpoints. */
-  readonly clients: ClientBudget;
+  /** `behind` charges it for the streams on links. The host must pass it to the transports. */
+  readonly ledger: MemoryLedger;
   readonly #methods = new Map(CORE_METHODS);
   readonly #leaderLoss: LeaderLoss;
 
   constructor(options: ApiOptions, ports: ApiPorts) {
     this.context = new ApiContext(options, ports);
-    this.clients = new ClientBudget({
-      capacity: options.memoryCapacity,
-      stateShare: (capacity) => memoryShare(capacity, ports.replica.machine.footprint),
-      cachedBytes: () => ports.replica.machine.store.cachedBytes,
-      streamBytes: STREAM_BYTES,
-      probe: ports.probe,
-    });
+    this.ledger = this.context.ledger;
     this.#leaderLoss = new LeaderLoss(ports.replica);
   }
 
@@ -75,7 +66,7 @@ export class Api implements CallHandler {
       unary: (headers) => this.unary(headers, gate),
       open: (call) => this.open(call, gate),
     };
-    return withClientBudget(gated, this.clients);
+    return withClientBudget(gated, this.ledger.clients);
   }
 
   unary(headers: RequestHeaders, gate: CallGate | null = null): UnaryHandler | null {

@@ -11,6 +11,7 @@ import {
   type StatusCode,
   requestTimeoutMs,
 } from '@conclave/base';
+import type { MemoryLedger } from '@conclave/memory';
 import type { RequestRunner } from '@conclave/overload';
 import type { ResponseResult, WriteOutcome } from '@conclave/mvcc';
 import {
@@ -28,7 +29,8 @@ import { HeaderEncoder } from './call/header-encoder.js';
 import { appliedErrorOf } from './error-table.js';
 import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.js';
 import { QuotaAdmission } from './quota/quota-admission.js';
-import { RequestMemory } from './quota/request-memory.js';
+import { memberLedger } from './quota/member-ledger.js';
+import { WriteMemory } from './quota/write-memory.js';
 import { SpaceGuard } from './quota/space-guard.js';
 import { StateMemory } from './quota/state-memory.js';
 import { originOf } from './call/call-scope.js';
@@ -66,7 +68,8 @@ export class ApiContext implements CallRecorder {
   readonly access: Access;
   readonly quotas: QuotaAdmission;
   readonly memory: StateMemory;
-  readonly requestMemory: RequestMemory;
+  readonly ledger: MemoryLedger;
+  readonly writeMemory: WriteMemory;
   readonly space: SpaceGuard;
   readonly tokenSync: TokenSync;
   readonly writeIds: WriteIds;
@@ -107,14 +110,9 @@ export class ApiContext implements CallRecorder {
     this.durations = new Durations(ports.probe);
     this.access = new Access(ports.replica, ports.auth);
     this.quotas = new QuotaAdmission(ports, this.access, this.quotaBytes);
-    this.memory = new StateMemory(ports.replica.machine, options.memoryCapacity, ports.probe);
-    this.requestMemory = new RequestMemory(
-      ports.replica.machine,
-      options,
-      this.access,
-      ports.probe,
-      () => this.nowMs,
-    );
+    this.ledger = memberLedger(options, ports);
+    this.memory = new StateMemory(ports.replica.machine, this.ledger, ports.probe);
+    this.writeMemory = new WriteMemory(ports.replica.machine, options, this.access, this.ledger);
     this.space = new SpaceGuard(ports, this.quotaBytes, this.memory, () => this.requestTimeoutMs);
     this.tokenSync = new TokenSync(ports.replica);
     this.schedulers = new CallSchedulers(options, ports, (start) => this.writes.batch(start));

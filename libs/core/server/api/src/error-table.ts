@@ -6,8 +6,6 @@
  * `conclave:` have no etcd equivalent.
  */
 import {
-  RESPONSE_MEMORY_EXHAUSTED,
-  RESPONSE_NOT_SENT,
   SEQUENCE_BELOW_MARK,
   SESSION_UNKNOWN,
   STATUS_NAMES,
@@ -18,6 +16,7 @@ import {
   WRITE_ID_REUSED,
   writeIdNotCurrent,
 } from '@conclave/base';
+import { RESPONSE_MEMORY_EXHAUSTED, RESPONSE_NOT_SENT } from '@conclave/memory';
 import type { ReadErrorCode } from '@conclave/mvcc';
 import type { CallFailure, ReplicaErrorCode } from '@conclave/replica';
 import type { ApplyErrorCode } from '@conclave/statemachine';

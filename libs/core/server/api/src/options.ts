@@ -2,13 +2,12 @@
 import type { JwtKeys } from '@conclave/auth';
 import {
   ETCD_DEFAULTS,
-  type MemoryCapacity,
   type Passwords,
   type Probe,
   type Random,
   type Scheduler,
-  UNLIMITED_MEMORY,
 } from '@conclave/base';
+import { type MemoryHost, fixedMemory } from '@conclave/memory';
 import type { ReplicaView } from '@conclave/replica';
 import type { MemberSurvey } from '@conclave/wire';
 
@@ -24,7 +23,7 @@ export interface ApiOptions {
   readonly queuedWriteBytesMax: number;
   /** The limit on the values that one transaction rewrites with `ignore_value`. */
   readonly copiedBytesMax: number;
-  readonly memoryCapacity: MemoryCapacity;
+  readonly memoryHost: MemoryHost;
   readonly maxLearners: number;
   readonly strictReconfigCheck: boolean;
   /** A read that takes longer is logged and counted. Defaults to 100. */
@@ -38,7 +37,7 @@ export const API_DEFAULTS: ApiOptions = Object.freeze({
   quotaBytes: 0,
   queuedWriteBytesMax: 256 * 1024 * 1024,
   copiedBytesMax: 256 * 1024 * 1024,
-  memoryCapacity: UNLIMITED_MEMORY,
+  memoryHost: fixedMemory(),
   maxLearners: 1,
   strictReconfigCheck: true,
 });

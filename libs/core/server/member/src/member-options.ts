@@ -1,5 +1,6 @@
 /** A member's settings, and the options for each package that are derived from them. */
-import { ETCD_DEFAULTS, type MemoryCapacity, UNLIMITED_MEMORY } from '@conclave/base';
+import { ETCD_DEFAULTS } from '@conclave/base';
+import { type MemoryHost, fixedMemory } from '@conclave/memory';
 import { API_DEFAULTS, type ApiOptions, QUOTA_BYTES_DEFAULT } from '@conclave/api';
 import type {
   AutoCompactionPolicy,
@@ -46,7 +47,7 @@ export interface MemberSettings {
   readonly compactHashCheckMs: number;
   readonly scrubIntervalMs: number;
   /** Follows the limits that end the process, and not `--memory-limit`. */
-  readonly memoryCapacity: MemoryCapacity;
+  readonly memoryHost: MemoryHost;
   /** The replica's shares of `--memory-limit`. */
   readonly memory: {
     readonly raftCacheBytes: number;
@@ -145,7 +146,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       quotaBytes: quotaBytes === 0 ? -1 : quotaBytes,
       queuedWriteBytesMax: settings.memory.pendingProposalBytes,
       copiedBytesMax: Math.max(settings.memory.pendingProposalBytes, maxRequestBytes),
-      memoryCapacity: settings.memoryCapacity,
+      memoryHost: settings.memoryHost,
       maxLearners: settings.maxLearners,
       strictReconfigCheck: settings.strictReconfigCheck,
       warningApplyMs,
@@ -200,7 +201,7 @@ export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   corruptCheckMs: 0,
   compactHashCheckMs: 0,
   scrubIntervalMs: 24 * 60 * 60_000,
-  memoryCapacity: UNLIMITED_MEMORY,
+  memoryHost: fixedMemory(),
   memory: {
     raftCacheBytes: 16 * MIB,
     pendingProposalBytes: 256 * MIB,

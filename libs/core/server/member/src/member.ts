@@ -392,7 +392,7 @@ export class Member {
     return [
       () => replica.poll(),
       () => this.#pollApi(),
-      (now) => this.api.clients.poll(now),
+      (now) => this.api.ledger.poll(now),
       () => this.readiness.poll(),
       (now) => this.opened.machine.store.pollResponses(now),
       (now) => compaction?.poll(now),

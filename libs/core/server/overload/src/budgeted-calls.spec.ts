@@ -13,7 +13,7 @@ import {
 } from '@conclave/base';
 import { METHOD_ROWS, type MethodRow } from '@conclave/wire';
 import { withClientBudget } from './budgeted-calls.js';
-import { ClientBudget } from './client-budget.js';
+import { ClientBudget } from '@conclave/memory';
 
 function isHeldOpen({ rule, name }: MethodRow): boolean {
   return rule.shape !== 'unary' || name === 'Lock' || name === 'Campaign';
@@ -26,7 +26,7 @@ class Bench {
   readonly finish = new Set<() => void>();
   readonly ends: [StatusCode, string][] = [];
   readonly budget = new ClientBudget({
-    capacity: { heapBytes: 2 ** 20, totalBytes: Infinity },
+    capacity: () => ({ heapBytes: 2 ** 20, totalBytes: Infinity }),
     stateShare: () => this.stateShare,
     streamBytes: 4_096,
     probe: NO_PROBE,

@@ -20,10 +20,10 @@ import {
   collectUnary,
   observeCall,
   rejectCall,
+  hostOf,
 } from '@conclave/base';
 import { ElectionService, LockService, METHOD_ROWS_BY_PATH } from '@conclave/wire';
-import type { Charge, ClientBudget, Evictable } from './client-budget.js';
-import { hostOf } from './flow.js';
+import type { Charge, ClientBudget, Evictable } from '@conclave/memory';
 
 const WAITING_METHODS: readonly string[] = [LockService.lock.path, ElectionService.campaign.path];
 

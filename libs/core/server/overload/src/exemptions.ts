@@ -1,5 +1,4 @@
 /** Which requests wait in which queue, and which never wait. No other file makes that choice. */
-import { Status, type StatusCode } from '@conclave/base';
 import { AuthService, KvService, LeaseService } from '@conclave/wire';
 
 /** A *get* reads one key, and a *list* reads a range. */
@@ -41,12 +40,4 @@ export function httpExemption(method = '', url = ''): 'request' | 'calls' | 'non
   const line = `${method} ${url.replace(ORIGIN, '')}`;
   if (RENEWALS_AND_MONITORING.test(line)) return 'request';
   return EVENT_STREAMS.test(line) ? 'calls' : 'none';
-}
-
-/**
- * The status of a rejected call. Gateways of every version treat RESOURCE_EXHAUSTED as a rejection before
- * the proposal, but for a login, released SDKs take it for invalid credentials.
- */
-export function overloadStatus(method: string): StatusCode {
-  return TYPES.get(method) === 'login' ? Status.UNAVAILABLE : Status.RESOURCE_EXHAUSTED;
 }

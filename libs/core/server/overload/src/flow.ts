@@ -1,5 +1,5 @@
 /** The state of a scheduler for each request, connection and address. */
-import { DeadlineHeap, Fifo, type HeapItem, assertLe } from '@conclave/base';
+import { DeadlineHeap, Fifo, type HeapItem, assertLe, hostOf } from '@conclave/base';
 import type { Priority } from '@conclave/wire';
 import type { Cohort } from './work-window.js';
 
@@ -240,8 +240,4 @@ export class FlowTable {
     }
     for (const host of this.hosts.values()) host.demand *= decay;
   }
-}
-
-export function hostOf(address: string): string {
-  return address.replace(/:\d+$/, '');
 }

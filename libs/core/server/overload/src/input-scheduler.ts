@@ -3,8 +3,8 @@
  * connections. Node.js would process everything that is ready before it runs anything else, which takes
  * seconds in a storm.
  */
-import { NO_PROBE } from '@conclave/base';
-import { type RequestRunner, type ScheduledRequest, type Ticket, hostOf } from './flow.js';
+import { NO_PROBE, hostOf } from '@conclave/base';
+import type { RequestRunner, ScheduledRequest, Ticket } from './flow.js';
 import { PERIOD_MS } from './load-meter.js';
 import { RequestScheduler, type SchedulerPorts } from './request-scheduler.js';
 import { Suspensions } from './suspensions.js';

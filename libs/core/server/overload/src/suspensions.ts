@@ -2,8 +2,7 @@
  * The suspended connections of a server. Their new calls wait in the client, where they expire at no cost to
  * the server.
  */
-import type { Probe } from '@conclave/base';
-import { hostOf } from './flow.js';
+import { type Probe, hostOf } from '@conclave/base';
 import type { LoadMeter } from './load-meter.js';
 import { OverloadReport } from './overload-report.js';
 

@@ -10,14 +10,8 @@
  * roles are sorted, and all of them except root exist. A role's permissions are sorted by key and
  * have distinct ranges.
  */
-import {
-  EMPTY_BYTES,
-  STRING_BYTES,
-  TYPED_ARRAY,
-  assert,
-  compareBytes,
-  equalBytes,
-} from '@conclave/base';
+import { EMPTY_BYTES, assert, compareBytes, equalBytes } from '@conclave/base';
+import { STRING_BYTES, TYPED_ARRAY } from '@conclave/memory';
 import { type KeyRange, RangeSet, keyRangeOf } from '@conclave/mvcc';
 import {
   type AuthRoleGrantPermissionRequest,

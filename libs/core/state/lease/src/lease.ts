@@ -1,5 +1,6 @@
 /** The state of one lease. */
-import { type ByteString, type HeapItem, MAP_ENTRY_BYTES, STRING_BYTES } from '@conclave/base';
+import type { ByteString, HeapItem } from '@conclave/base';
+import { MAP_ENTRY_BYTES, STRING_BYTES } from '@conclave/memory';
 import type { LeaseView } from './types.js';
 
 /** The object, its ID, its deadlines and its entries in the map and the expiry queue. */

@@ -14,11 +14,11 @@ import {
   type ByteString,
   type EngineOp,
   type EngineReader,
-  type Footprint,
   type Revision,
   assert,
   assertDefined,
 } from '@conclave/base';
+import type { Footprint } from '@conclave/memory';
 import type { ImportVersion, RangeRequest, TxnRequest } from '@conclave/wire';
 import { type CompactionHash, Compactor } from './compactor.js';
 import { FORMAT, allRows, initialMeta, metaRow, putMeta } from './encoding/rows.js';
@@ -117,6 +117,10 @@ export class KvStore implements MvccStore {
 
   get cachedBytes(): number {
     return this.#state.records.cachedBytes + this.#state.responseCache.bytes;
+  }
+
+  get responseBytes(): number {
+    return this.#state.responses.bytes;
   }
 
   /** The memory of the key index, with what a compaction needs in addition. */

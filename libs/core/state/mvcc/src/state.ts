@@ -3,13 +3,12 @@ import {
   type EngineReader,
   NO_PROBE,
   type Probe,
-  ResponseBudget,
   ResponseCache,
   type Revision,
   type Scheduler,
   assert,
-  residentBytes,
 } from '@conclave/base';
+import { ResponseBudget, residentBytes } from '@conclave/memory';
 import { Slab } from './encoding/record.js';
 import { ChangedKeys } from './key-index/changed-keys.js';
 import { KeyIndex } from './key-index/key-index.js';

@@ -32,6 +32,8 @@ export interface MvccStore {
   readonly keyCount: number;
   /** The present size of the caches of records and responses. */
   readonly cachedBytes: number;
+  /** The memory that large responses have reserved. */
+  readonly responseBytes: number;
   /** Updates the metrics that count operations. Otherwise they are updated with each batch. */
   reportCounts(): void;
   /**

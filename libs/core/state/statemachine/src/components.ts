@@ -1,6 +1,7 @@
 /** The components of the state, and their rows. The store manages its own rows. */
 import { AuthStore, Tokens } from '@conclave/auth';
-import { ETCD_DEFAULTS, type EngineOp, type EngineRow, type Footprint } from '@conclave/base';
+import { ETCD_DEFAULTS, type EngineOp, type EngineRow } from '@conclave/base';
+import type { Footprint } from '@conclave/memory';
 import { Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
 import type { KvStore } from '@conclave/mvcc';
 import type { RequestHeader } from '@conclave/wire';

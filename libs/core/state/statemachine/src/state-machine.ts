@@ -21,9 +21,7 @@ import {
   type EngineOp,
   type EngineReader,
   type EngineRow,
-  type Footprint,
   type Index,
-  type LoadLimit,
   type Probe,
   type Term,
   assert,
@@ -32,6 +30,7 @@ import {
   decodeUtf8,
   encodeUtf8,
 } from '@conclave/base';
+import type { Footprint, LoadLimit } from '@conclave/memory';
 import type { Lessor } from '@conclave/lease';
 import { type KvOptions, type KvPorts, KvStore, type MvccEvent } from '@conclave/mvcc';
 import {

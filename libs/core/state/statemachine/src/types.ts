@@ -1,5 +1,6 @@
 import type { AuthErrorCode, AuthStore, Tokens } from '@conclave/auth';
-import type { Footprint, EngineOp, Index, Revision, Term } from '@conclave/base';
+import type { EngineOp, Index, Revision, Term } from '@conclave/base';
+import type { Footprint } from '@conclave/memory';
 import type { LargeRevision, MvccEvent, MvccStore, WriteOutcome } from '@conclave/mvcc';
 import type { Leases } from '@conclave/lease';
 import type { ConfChange, ConfState, Entry, Revocations, TxnRequest } from '@conclave/wire';

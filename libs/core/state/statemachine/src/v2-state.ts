@@ -6,7 +6,8 @@
  * therefore maintains that index, so that its rows equal those of the other members. It stops at the
  * first v2 entry, and does not load a state that has v2 keys or events. It never skips either.
  */
-import type { EngineOp, EngineRow, Footprint } from '@conclave/base';
+import type { EngineOp, EngineRow } from '@conclave/base';
+import type { Footprint } from '@conclave/memory';
 import { V2Counts, V2HeadRow, type V2Request } from '@conclave/wire';
 import { RowKind, V2_HEAD_KEY } from './persistence/rows.js';
 

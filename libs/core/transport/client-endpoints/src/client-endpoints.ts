@@ -3,8 +3,9 @@
  * forward calls to one handler, which is a member's API or a gateway's router.
  */
 import type { Socket } from 'node:net';
-import type { CallHandler, Probe, Tracer } from '@conclave/base';
-import { type ClientBudget, type InputScheduler, withClientBudget } from '@conclave/overload';
+import { type CallHandler, type Probe, type Tracer, UNCOUNTED_REQUESTS } from '@conclave/base';
+import type { MemoryLedger, ClientBudget } from '@conclave/memory';
+import { type InputScheduler, withClientBudget } from '@conclave/overload';
 import {
   createGrpcServer,
   DEFAULT_GRPC_LIMITS,
@@ -53,8 +54,8 @@ export interface ClientEndpointsOptions extends HostCheckOptions {
 
 export interface ClientEndpointsPorts {
   readonly handler: CallHandler;
-  /** If set, it is charged for the connections and open calls of all but the metrics ports. */
-  readonly clients?: ClientBudget;
+  /** If set, it is charged for the connections and calls of all but the metrics ports. */
+  readonly ledger?: MemoryLedger;
   readonly view: NodeView;
   readonly probe: Probe;
   /** Null or absent disables tracing. */
@@ -135,7 +136,8 @@ export class ClientEndpoints {
     const extensive = options.extensiveMetrics ?? false;
     const slowMs = options.warningRequestMs ?? 0;
     const meter = { probe, extensive, slowMs, nowMs: (): number => performance.now() };
-    const clients = (this.#clients = ports.clients ?? null);
+    const clients = (this.#clients = ports.ledger?.clients ?? null);
+    const requests = ports.ledger?.requests ?? UNCOUNTED_REQUESTS;
     const limits = grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits });
     const [connectionLimits, budgeted] = withBudget(limits, clients);
     const services = etcdServices(
@@ -158,7 +160,7 @@ export class ClientEndpoints {
     const routes = { health: new HealthHttp(view, check, probe), view, probe, exposition };
     this.#hosts = new HostCheck(options, () => view.isAuthEnabled?.() === true);
     const guard = new HttpGuard(options.cors ?? ANY, this.#hosts);
-    const context = { services, handler, limits: this.#limits, guard, view, probe };
+    const context = { services, handler, limits: this.#limits, requests, guard, view, probe };
     this.#optional = optional.map((create) => create(context));
     const extension: HttpExtension = (...request) =>
       this.#optional.some((one) => one.handle(...request));
@@ -178,6 +180,7 @@ export class ClientEndpoints {
         [HTTP_SERVICE, new Http2Bridge(this.#http, clients)],
       ]),
       limits: connectionLimits,
+      requests,
       shutdownMessage: EtcdError.STOPPED,
       input: this.#input,
       probe,

@@ -1,5 +1,5 @@
 /** The interface of the optional protocols and pages on the client ports (ADR 28). */
-import type { CallHandler, Probe } from '@conclave/base';
+import type { CallHandler, Probe, RequestMemory } from '@conclave/base';
 import type { UpgradeHook } from '@conclave/sockets';
 import type { EndpointLimits } from './endpoint-limits.js';
 import type { HttpGuard } from './http/http-guard.js';
@@ -12,6 +12,7 @@ export interface EndpointContext {
   /** For the process's own calls, which are not attributed to a client. */
   readonly handler: CallHandler;
   readonly limits: Pick<EndpointLimits, 'derive'>;
+  readonly requests: RequestMemory;
   readonly guard: HttpGuard;
   readonly view: NodeView;
   readonly probe: Probe;

@@ -5,8 +5,6 @@ import { CONNECTION_SETUP_MS } from '@conclave/sockets';
 export interface GrpcLimits {
   /** A larger request message fails with RESOURCE_EXHAUSTED. */
   readonly messageBytesMax: number;
-  /** Returns the error for a message that memory cannot hold, or null. It runs before buffering. */
-  readonly checkMessageMemory?: (bytes: number) => string | null;
   /**
    * The limit on open calls per connection. etcd's `--max-concurrent-streams` is unlimited by
    * default, but every call uses memory.
@@ -24,7 +22,7 @@ export interface GrpcLimits {
    * are refused above it, because one-byte indexed fields could otherwise exhaust memory.
    */
   readonly heldMetadataBytesMax: number;
-  /** The initial receive window of a stream, and the queue size at which `send` returns false. */
+  /** A stream's receive window if memory is plentiful, and the queue size at which `send` returns false. */
   readonly callCreditBytes: number;
   /** A call whose handler ignores backpressure ends once this much is queued. */
   readonly callQueueBytesMax: number;

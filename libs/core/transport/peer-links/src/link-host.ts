@@ -11,6 +11,7 @@ import {
   hexId,
   peerAt,
   seriesOf,
+  type RequestAccount,
 } from '@conclave/base';
 import { BusiestClientGauge } from '@conclave/overload';
 import type { GatewayLink, Hello, MembersFrame } from '@conclave/wire';
@@ -28,6 +29,8 @@ export interface LinkHostPorts extends LinkPorts {
   members(): MembersFrame;
   /** An idle member omits every second heartbeat. Callers detect its silence no later. */
   readonly isIdle?: () => boolean;
+  /** Returns the memory for the requests of a new link. */
+  readonly requestAccount?: () => RequestAccount;
 }
 
 export class LinkHost {
@@ -100,7 +103,7 @@ export class LinkHost {
       handler,
       peerAt(`${name} ${peer}`),
       () => this.#onLinkClosed(link),
-      LINK_CALLS_PORTS,
+      { ...LINK_CALLS_PORTS, account: this.#ports.requestAccount?.() },
     );
     link.useLinkFrames();
     this.#links.add(link);

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
-import type { Footprint } from '@conclave/base';
-import { type Charge, type ClientBudget, hostOf } from '@conclave/overload';
+import type { Footprint, Charge, ClientBudget } from '@conclave/memory';
+import { hostOf } from '@conclave/base';
 
 /** Counts a connection for the host of `address`, until the socket closes. */
 export function chargeSocket(

@@ -15,8 +15,9 @@
  */
 import { lstatSync, unlinkSync } from 'node:fs';
 import { isIPv6, type ListenOptions, type Socket } from 'node:net';
-import { NO_PROBE, type PeerIdentity, type Probe, timerMs } from '@conclave/base';
-import { type ClientBudget, type InputScheduler, hostOf } from '@conclave/overload';
+import { NO_PROBE, type PeerIdentity, type Probe, timerMs, hostOf } from '@conclave/base';
+import type { InputScheduler } from '@conclave/overload';
+import type { ClientBudget } from '@conclave/memory';
 import type { AddressRule } from './tls/address-rule.js';
 import { Handshakes } from './tls/handshakes.js';
 import { chargeSocket } from './charge-socket.js';

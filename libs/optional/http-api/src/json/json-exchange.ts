@@ -19,6 +19,9 @@ import {
   type StatusCode,
   type StreamedMessage,
   timerMs,
+  type RequestMemory,
+  type RequestTicket,
+  type TicketHolder,
 } from '@conclave/base';
 import type { MethodDescriptor } from '@conclave/wire';
 import { HttpOutput, type ResponseSink } from '../http-output.js';
@@ -39,8 +42,7 @@ export interface JsonMethod {
 /** The part of the gateway that an exchange uses. */
 export interface JsonExchangeHost {
   readonly limits: JsonGatewayLimits;
-  /** Adjusts the total of buffered request bytes. Returns false if it exceeds the limit. */
-  hold(bytes: number): boolean;
+  readonly memory: RequestMemory;
   /** Whether a call of this method may stay open although its client has stopped reading. */
   mayPause(method: string): boolean;
   closed(exchange: JsonExchange): void;
@@ -52,7 +54,7 @@ const JSON_TYPE = 'application/json';
 /** A larger body is sent in chunks, so that a stalled client is detected. */
 const SINGLE_WRITE_BYTES_MAX = 64 * 1024;
 
-export class JsonExchange implements ServerCall {
+export class JsonExchange implements ServerCall, TicketHolder {
   headers: RequestHeaders;
   readonly #method: JsonMethod;
   readonly #request: Readable;
@@ -60,9 +62,12 @@ export class JsonExchange implements ServerCall {
   readonly #host: JsonExchangeHost;
   readonly #body: JsonBody;
   readonly #output: HttpOutput;
+  readonly #ticket: RequestTicket;
   #state: 'reading' | 'open' | 'over' = 'reading';
   #events: ServerCallEvents | null = null;
-  #heldBytes = 0;
+  /** The size of the request's only message, if it is known. */
+  #length: number | null = null;
+  #awaitsMemory = false;
   #hasPassword = false;
   #isPaused = false;
   #isHalfClosed = false;
@@ -86,6 +91,7 @@ export class JsonExchange implements ServerCall {
     this.#response = response;
     this.#host = host;
     this.#body = new JsonBody(host.limits.bodyBytesMax);
+    this.#ticket = host.memory.account().ticket(headers.method, this);
     this.#output = new HttpOutput(
       response,
       host.limits.stalledMs,
@@ -99,7 +105,9 @@ export class JsonExchange implements ServerCall {
   }
 
   /** The body is read once `login` has succeeded. */
-  start(login: Promise<LoginResult> | null): void {
+  start(login: Promise<LoginResult> | null, length: number | null): void {
+    // A longer body is refused when the limit has been read.
+    this.#length = length === null ? null : Math.min(length, this.#host.limits.bodyBytesMax);
     const { timeoutMs } = this.headers;
     this.#response.once('close', () => this.#onClose());
     if (timeoutMs !== null && timeoutMs < DEADLINE_MS_MIN) {
@@ -126,6 +134,19 @@ export class JsonExchange implements ServerCall {
     this.#startBodyTimer();
     this.#request.on('data', this.#onData);
     this.#request.on('end', this.#onEnd);
+    this.#admit();
+  }
+
+  /** Returns false if the buffered text must wait for memory, or has been refused. */
+  #admit(): boolean {
+    this.#awaitsMemory = !this.#ticket.admits(this.#body.heldBytes, this.#length);
+    if (this.#awaitsMemory && this.#state !== 'over') this.#request.pause();
+    return !this.#awaitsMemory;
+  }
+
+  admitted(): void {
+    this.#awaitsMemory = false;
+    this.#continue();
   }
 
   // Client side
@@ -145,11 +166,11 @@ export class JsonExchange implements ServerCall {
   /** Delivers messages to the handler until it pauses or none is left. */
   #read(): void {
     const { descriptor, request } = this.#method;
-    while (this.#state !== 'over' && !this.#isPaused && !this.#isHalfClosed) {
+    while (this.#state !== 'over' && !this.#isPaused && !this.#isHalfClosed && this.#admit()) {
       const result = this.#body.next(request);
       switch (result.type) {
         case 'more':
-          return this.#awaitInput();
+          return this.#startBodyTimer();
         case 'message':
           this.#onMessage(result.message);
           if (!descriptor.clientStreaming) this.#halfClose();
@@ -169,15 +190,6 @@ export class JsonExchange implements ServerCall {
     }
   }
 
-  #awaitInput(): void {
-    if (!this.#hold(this.#body.heldBytes)) {
-      this.#reject(
-        Status.RESOURCE_EXHAUSTED,
-        'too much request data is in flight; try again later',
-      );
-    } else this.#startBodyTimer();
-  }
-
   /** An empty body is an empty message, or no message for a client stream. */
   #onEmptyBody(): void {
     const { descriptor, request } = this.#method;
@@ -188,8 +200,8 @@ export class JsonExchange implements ServerCall {
 
   #onMessage(message: object): void {
     this.#stopBodyTimer();
-    this.#hold(0);
     const bytes = this.#method.descriptor.request.encode(message);
+    this.#ticket.delivered(bytes.length);
     const { messageBytesMax } = this.#host.limits;
     if (bytes.length > messageBytesMax) {
       const sizes = `${bytes.length} vs. ${messageBytesMax}`;
@@ -249,16 +261,9 @@ export class JsonExchange implements ServerCall {
     this.#bodyTimer = null;
   }
 
-  #hold(bytes: number): boolean {
-    const change = bytes - this.#heldBytes;
-    this.#heldBytes = bytes;
-    return this.#host.hold(change);
-  }
-
   /** Releases the buffered body and discards the rest. */
   #discardBody(): void {
     this.#body.clear();
-    this.#hold(0);
     this.#request.off('data', this.#onData);
     this.#request.off('end', this.#onEnd);
     this.#request.resume();
@@ -273,6 +278,7 @@ export class JsonExchange implements ServerCall {
     const events = this.#events;
     const wasOpen = this.#isOpen();
     this.#finish();
+    this.#ticket.release();
     this.#output.clear();
     this.#streamed?.message.cancel();
     this.#streamed = null;
@@ -363,6 +369,11 @@ export class JsonExchange implements ServerCall {
   resumeInput(): void {
     if (this.#state === 'over' || !this.#isPaused) return;
     this.#isPaused = false;
+    this.#continue();
+  }
+
+  #continue(): void {
+    if (this.#isPaused || this.#awaitsMemory) return;
     this.#request.resume();
     this.#read();
   }

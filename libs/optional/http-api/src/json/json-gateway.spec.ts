@@ -7,6 +7,7 @@ import {
   type ServerCallEvents,
   Status,
   encodeUtf8,
+  UNCOUNTED_REQUESTS,
 } from '@conclave/base';
 import { grpcLimits } from '@conclave/grpc';
 import { until } from '@conclave/testkit/until';
@@ -49,6 +50,7 @@ async function start(limits: Partial<JsonGatewayLimits> = {}): Promise<void> {
   gateway = new JsonGateway(
     { ...jsonGatewayLimits(grpcLimits({ messageBytesMax: 1 << 20 })), ...limits },
     services,
+    UNCOUNTED_REQUESTS,
   );
   const created = createServer((q, a) => {
     a.on('error', () => undefined);
@@ -181,20 +183,6 @@ test('returns 408 without opening a call if the body times out', async () => {
   const text = 'timed out after 30 ms while reading the request body';
   expect(reply).toEqual({ status: 408, body: failed(text, 1) });
   expect(handler.calls).toHaveLength(0);
-});
-
-test('limits the total size of buffered bodies', async () => {
-  await start({ heldBytesMax: 10 });
-  const first = post('/v3/kv/put');
-  await until('the body is buffered', () => gateway.callCount === 1);
-  const second = await post('/v3/kv/put');
-  expect(second.status).toBe(429);
-  expect(second.body).toContain('too much request data is in flight; try again later');
-  gateway.endCalls('stop');
-  expect(await first).toEqual({ status: 503, body: failed('stop', 14) });
-  await until('the body is released', () => gateway.callCount === 0);
-  expect(gateway.hold(10)).toBe(true);
-  gateway.hold(-10);
 });
 
 test('limits concurrent requests', async () => {

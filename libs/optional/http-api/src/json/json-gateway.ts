@@ -14,9 +14,11 @@ import {
   Status,
   WRITE_ID,
   assertDefined,
+  type RequestMemory,
 } from '@conclave/base';
 import { AuthService, METHODS_BY_HTTP_PATH, type MethodDescriptor } from '@conclave/wire';
 import { redirect } from '@conclave/client-endpoints';
+import { bodyLength } from '../body-reader.js';
 import type { ResponseSink } from '../http-output.js';
 import { type LoginResult, PasswordLogins, basicCredentials } from '../password-logins.js';
 import { type JsonGatewayLimits, readJsonHeaders, sendStatus } from './json-protocol.js';
@@ -28,14 +30,19 @@ const STABLE = '/v3/';
 
 export class JsonGateway implements JsonExchangeHost {
   readonly limits: JsonGatewayLimits;
+  readonly memory: RequestMemory;
   readonly #methods: ReadonlyMap<string, JsonMethod>;
   readonly #open = new Set<JsonExchange>();
   readonly #logins: PasswordLogins;
-  #heldBytes = 0;
 
   /** `services` holds the gRPC handlers by service name. */
-  constructor(limits: JsonGatewayLimits, services: ReadonlyMap<string, CallHandler>) {
+  constructor(
+    limits: JsonGatewayLimits,
+    services: ReadonlyMap<string, CallHandler>,
+    memory: RequestMemory,
+  ) {
     this.limits = limits;
+    this.memory = memory;
     const auth = assertDefined(services.get(AuthService.authenticate.service), 'Auth is served');
     this.#logins = new PasswordLogins(auth);
     const plans = new MessagePlans();
@@ -114,7 +121,11 @@ export class JsonGateway implements JsonExchangeHost {
       this,
     );
     this.#open.add(exchange);
-    exchange.start(this.#login(request, exchange.headers));
+    const isOneMessage = body === request && !method.descriptor.clientStreaming;
+    exchange.start(
+      this.#login(request, exchange.headers),
+      isOneMessage ? bodyLength(request) : null,
+    );
   }
 
   /** Returns null unless the caller is identified by a password. */
@@ -127,11 +138,6 @@ export class JsonGateway implements JsonExchangeHost {
     const isForProxy = metadata.has('token') || method === AuthService.authenticate.path;
     if (basic === null || isForProxy) return null;
     return this.#logins.verifiedLogin(basic, { metadata, peer, ...(http && { http }) });
-  }
-
-  hold(bytes: number): boolean {
-    this.#heldBytes += bytes;
-    return bytes <= 0 || this.#heldBytes <= this.limits.heldBytesMax;
   }
 
   mayPause(method: string): boolean {

@@ -144,8 +144,6 @@ export interface JsonGatewayLimits extends Pick<GrpcLimits, 'pausableMethods' | 
   readonly messageBytesMax: number;
   /** The JSON text of one message, which base64 and field names make larger than the message. */
   readonly bodyBytesMax: number;
-  /** The total size of all partly received messages. */
-  readonly heldBytesMax: number;
   /** Concurrent requests. */
   readonly callsMax: number;
   /** The time allowed for receiving one message. */
@@ -167,7 +165,6 @@ export function jsonGatewayLimits(grpc: GrpcLimits): JsonGatewayLimits {
     pausedBytesMax,
     messageBytesMax,
     bodyBytesMax: 8 * messageBytesMax,
-    heldBytesMax: Math.max(128 * MIB, 16 * messageBytesMax),
     callsMax: 16_384,
     bodyMs: 60_000,
     stalledMs: 30_000,

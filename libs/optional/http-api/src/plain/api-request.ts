@@ -1,5 +1,5 @@
 /** What the handler of a route works with. */
-import type { IncomingMessage } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ByteString } from '@conclave/base';
 import type { RangeResponse } from '@conclave/wire';
 import type { BodyReader } from '../body-reader.js';
@@ -14,6 +14,8 @@ import type { RequestTarget } from './request-target.js';
 
 export interface ApiRequest {
   readonly message: IncomingMessage;
+  /** Only `exchange` writes to it. */
+  readonly response: ServerResponse;
   readonly target: RequestTarget;
   /** From the path or the query. */
   readonly key: ByteString | null;

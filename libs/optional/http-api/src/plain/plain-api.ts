@@ -1,7 +1,7 @@
 /** The plain HTTP API under `/api/` (ADR 39): its routes, and the checks that precede all of them. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
-import { assertDefined, jsonText } from '@conclave/base';
+import { assertDefined, jsonText, type RequestMemory } from '@conclave/base';
 import { httpExemption } from '@conclave/overload';
 import type { EndpointFactory } from '@conclave/client-endpoints';
 import { AuthService, type RangeResponse } from '@conclave/wire';
@@ -108,12 +108,12 @@ function sendOpenApi({ exchange }: ApiRequest): void {
 
 /** A program with a memory limit passes a share of it as `subscriberBytesMax`. */
 export function plainEndpoint(overrides: Partial<PlainLimits> = {}): EndpointFactory {
-  return ({ limits, services, handler }) => {
+  return ({ limits, services, handler, requests }) => {
     const own = limits.derive(({ messageBytesMax }, requestTimeoutMs) => ({
       ...plainLimits(messageBytesMax, requestTimeoutMs),
       ...overrides,
     }));
-    const api = new PlainApi(own, { services, handler });
+    const api = new PlainApi(own, { services, handler }, requests);
     return {
       handle: (request, response, path) => api.handle(request, response, path),
       hint: 'The HTTP API is described at /api/openapi.json',
@@ -143,10 +143,11 @@ class PlainApi {
   constructor(
     limits: PlainLimits,
     { services, handler }: Pick<CallerPorts, 'services' | 'handler'>,
+    memory: RequestMemory,
   ) {
     this.#limits = limits;
     this.exchanges = new OpenExchanges(limits);
-    this.#bodies = new BodyReader(limits);
+    this.#bodies = new BodyReader(limits, memory);
     this.#pages = new PageReader(limits);
     this.#gets = new ReadQueue(limits);
     this.leases = new KeyLeases(limits);
@@ -200,6 +201,7 @@ class PlainApi {
     try {
       await serve({
         message,
+        response,
         target,
         key: isKeyInPath ? target.path.slice(route.path.length + 1) : target.text('key'),
         caller,

@@ -50,7 +50,6 @@ export interface PlainLimits extends BodyLimits {
 export function plainLimits(messageBytesMax: number, requestTimeoutMs: number): PlainLimits {
   return Object.freeze({
     bodyBytesMax: messageBytesMax,
-    heldBytesMax: Math.max(64 * MIB, 4 * messageBytesMax),
     bodyMs: 60_000,
     requestTimeoutMs,
     requestsMax: 16_384,

@@ -198,16 +198,14 @@ async function grantLease({ caller }: ApiRequest, ID: bigint, TTL: number): Prom
   }
 }
 
-export function readValue({ message, bodies, limits }: ApiRequest): Promise<Uint8Array> {
+export function readValue({ response, bodies, limits }: ApiRequest): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const fail = (code: ErrorCode, text: string): void => reject(new ApiError(code, text));
-    const tooLarge = (): void => fail('too-large', 'the value exceeds --max-request-bytes');
-    if (Number(message.headers['content-length']) > limits.bodyBytesMax) return tooLarge();
     bodies.read(
-      message,
+      response,
       (body) => {
         if (typeof body !== 'string') resolve(body);
-        else if (body === 'too-large') tooLarge();
+        else if (body === 'too-large') fail('too-large', 'the value exceeds --max-request-bytes');
         else if (body === 'too-many') fail('too-many-requests', 'too many values are in flight');
         else fail('body-timeout', `the value did not arrive within ${limits.bodyMs} ms`);
       },

@@ -18,6 +18,7 @@ import {
   type ServerCall,
   type ServerCallEvents,
   Status,
+  type RequestMemory,
 } from '@conclave/base';
 import { type CallsOptions, type CallsPorts, MuxServer, type SocketEnd } from '@conclave/call-mux';
 import { DeadlineWheel, type GrpcLimits } from '@conclave/grpc';
@@ -40,6 +41,7 @@ export interface ClientSocketsPorts {
   readonly guard: HttpGuard;
   /** The gRPC handlers by service name. */
   readonly services: ReadonlyMap<string, CallHandler>;
+  readonly requests: RequestMemory;
   readonly probe: Probe;
   /** The server version for the welcome frame. */
   version(): string;
@@ -137,7 +139,11 @@ export class ClientSockets {
     socket.send(encodeLinkFrames([{ type: 'welcome', frames, callsMax, version }]));
     const { cancelBurst, cancelsPerSecond } = this.#limits;
     const cancels = new TokenBucket(cancelBurst, cancelsPerSecond, performance.now());
-    const ports = { ...this.#calls, allowsCancel: () => cancels.take(performance.now()) };
+    const ports = {
+      ...this.#calls,
+      account: this.#ports.requests.account(),
+      allowsCancel: () => cancels.take(performance.now()),
+    };
     const answerer = new MuxServer(socket, this.#limits, this.#handler, peer, () => {}, ports);
     if (frames >= CallFrames.UNARY) answerer.allowUnary();
     this.#sockets.set(socket, answerer);

@@ -3,7 +3,14 @@
  * etcd's JSON with the `X-Etcd-*` headers.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type CallHandler, Status, type StreamedMessage, concatBytes } from '@conclave/base';
+import {
+  type CallHandler,
+  Status,
+  type StreamedMessage,
+  concatBytes,
+  type RequestMemory,
+  UNCOUNTED_REQUESTS,
+} from '@conclave/base';
 import { type LocalCaller, callOnce } from '@conclave/sockets';
 import { EtcdError, V2Request, V2Response, V2Service, FieldReader } from '@conclave/wire';
 
@@ -28,6 +35,8 @@ export interface KeysPorts {
   readonly authenticator: Pick<V2Authenticator, 'authenticate' | 'evict'>;
   /** Sends an error. Defaults to `sendKeyError`. */
   readonly sendError?: (response: ServerResponse, error: KeyError) => void;
+  /** For the bodies that `handle` reads. */
+  readonly requests?: RequestMemory;
 }
 
 const ROUTE = '/v2/keys';
@@ -58,7 +67,6 @@ export class KeysHttp {
   readonly #limits: V2Limits;
   readonly #ports: KeysPorts;
   readonly #sendError: (response: ServerResponse, error: KeyError) => void;
-  /** Shared by the whole v2 API, so that one limit covers all request bodies. */
   readonly bodies: BodyReader;
   readonly #waits = new Set<KeyWait>();
   /** The number of waits by remote address and port. */
@@ -68,7 +76,7 @@ export class KeysHttp {
     this.#limits = limits;
     this.#ports = ports;
     this.#sendError = ports.sendError ?? sendKeyError;
-    this.bodies = new BodyReader(limits);
+    this.bodies = new BodyReader(limits, ports.requests ?? UNCOUNTED_REQUESTS);
   }
 
   /** `path` is relative to `/v2/keys`. The caller has validated the method. */
@@ -77,7 +85,7 @@ export class KeysHttp {
       this.handleWithBody(request, response, path, NO_BODY);
       return;
     }
-    this.bodies.read(request, (body) => {
+    this.bodies.read(response, (body) => {
       if (typeof body === 'string') this.#sendError(response, BODY_ERRORS[body]);
       else this.handleWithBody(request, response, path, body);
     });

@@ -14,6 +14,7 @@ import {
   Status,
   StreamedMessage,
   encodeUtf8,
+  UNCOUNTED_REQUESTS,
 } from '@conclave/base';
 import { until } from '@conclave/testkit/until';
 import {
@@ -77,7 +78,10 @@ let server: Server;
 async function start(limits: Partial<V2Limits> = {}): Promise<void> {
   store = new FakeV2Store();
   const services = new Map(METHODS.map((method) => [method.service, store]));
-  v2 = new V2Http({ ...v2Limits(1_000), ...limits }, { services, clusterId: () => 'c1a5' });
+  v2 = new V2Http(
+    { ...v2Limits(1_000), ...limits },
+    { services, requests: UNCOUNTED_REQUESTS, clusterId: () => 'c1a5' },
+  );
   server = createServer((request, response) => {
     const path = decodeURIComponent((request.url ?? '').split('?', 1)[0] ?? '');
     if (!v2.handle(request, response, path)) response.end('unhandled');
@@ -283,9 +287,9 @@ describe('keys', () => {
     expect([status, headers.allow]).toEqual([405, 'HEAD,GET,PUT,POST,DELETE']);
   });
 
-  test('rejects an oversized body and releases its bytes', async () => {
+  test('rejects an oversized body, and keeps serving', async () => {
     await new Promise((done) => server.close(done));
-    await start({ bodyBytesMax: 100, heldBytesMax: 150 });
+    await start({ bodyBytesMax: 100 });
     for (let i = 0; i < 3; i++) {
       const { body } = await fetchReply('PUT', '/v2/keys/a', `value=${'x'.repeat(100)}`);
       expect(JSON.parse(body)).toMatchObject({ errorCode: 210, cause: 'http: POST too large' });

@@ -3,7 +3,14 @@
  * gateways and members behave identically.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type CallHandler, Status, type StatusCode, hexId, quoteText } from '@conclave/base';
+import {
+  type CallHandler,
+  Status,
+  type StatusCode,
+  hexId,
+  quoteText,
+  type RequestMemory,
+} from '@conclave/base';
 import { type LocalCaller, callOnce, memberUrlError } from '@conclave/sockets';
 import {
   ClusterService,
@@ -23,6 +30,7 @@ import { JSON_TYPE, isAuthError } from './key-error.js';
 export interface V2Ports {
   /** The gRPC handlers by service name. */
   readonly services: ReadonlyMap<string, CallHandler>;
+  readonly requests: RequestMemory;
   /** In hexadecimal, or null until it is known. */
   readonly clusterId: () => string | null;
 }
@@ -38,7 +46,7 @@ export class V2Http {
   readonly #members: MembersPorts;
   readonly #clusterId: () => string | null;
 
-  constructor(limits: V2Limits, { services, clusterId }: V2Ports) {
+  constructor(limits: V2Limits, { services, requests, clusterId }: V2Ports) {
     const handler: CallHandler = {
       open: (call) => {
         const [, service = ''] = call.headers.method.split('/');
@@ -47,7 +55,7 @@ export class V2Http {
     };
     const authenticator = new V2Authenticator(handler);
     this.#clusterId = clusterId;
-    this.#keys = new KeysHttp(limits, { handler, authenticator });
+    this.#keys = new KeysHttp(limits, { handler, authenticator, requests });
     this.#members = { handler, bodies: this.#keys.bodies, authenticator, limits };
   }
 
@@ -235,7 +243,7 @@ class MembersRequest {
       .toLowerCase();
     if (type !== JSON_TYPE)
       return sendMessage(response, 415, `Bad Content-Type ${type}, accept ${JSON_TYPE}`);
-    this.#ports.bodies.read(response.req, (body) => {
+    this.#ports.bodies.read(response, (body) => {
       if (typeof body === 'string')
         return sendMessage(response, 400, `cannot read the request body: ${BODY_ERRORS[body]}`);
       const urls = parsePeerUrls(body);

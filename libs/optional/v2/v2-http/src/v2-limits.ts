@@ -24,7 +24,6 @@ const MIB = 1024 * 1024;
 export function v2Limits(requestTimeoutMs: number): V2Limits {
   return Object.freeze({
     bodyBytesMax: 10 * MIB,
-    heldBytesMax: 128 * MIB,
     bodyMs: 60_000,
     requestTimeoutMs,
     readTimeoutMs: 3 * requestTimeoutMs,

@@ -1,5 +1,6 @@
 /** Connects the v2 store to the state machine. */
-import { EMPTY_BYTES, type EngineOp, type EngineRow, type Footprint, assert } from '@conclave/base';
+import { EMPTY_BYTES, type EngineOp, type EngineRow, assert } from '@conclave/base';
+import type { Footprint } from '@conclave/memory';
 import { type Machine, RowKind, type V2State } from '@conclave/statemachine';
 import { type V2Request, V2Response } from '@conclave/wire';
 import { V2Store } from './store.js';

@@ -13,7 +13,7 @@ import { SYSTEM_CLOCK } from '../host.js';
 import { EarlyCollector, processMemory } from './early-collector.js';
 import { MallocTrimmer, fixMmapThreshold, limitMallocArenas } from './glibc.js';
 import { hardLimits } from './hard-limits.js';
-import type { GatewayBudget, HeapBudget, MemberBudget, MemoryLimit } from './memory-budget.js';
+import type { GatewayBudget, HeapBudget, MemberBudget, MemoryLimit } from '@conclave/memory';
 
 /** Below this limit, a member has no headroom for large buffers, or for free memory that glibc retains. */
 export const SMALL_LIMIT_BYTES = 512 * 2 ** 20;

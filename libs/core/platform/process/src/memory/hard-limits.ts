@@ -1,6 +1,7 @@
 /** The limits that really end or stall this process. `--memory-limit` is not one of them. */
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
+import type { MemoryCapacity } from '@conclave/memory';
 import { type CgroupLimits, type ReadFile, cgroupLimits, readOrEmpty } from './cgroup-limit.js';
 
 const MIB = 2 ** 20;
@@ -8,13 +9,6 @@ const GIB = 2 ** 30;
 /** The range of V8's default sizes for the young generation, which its heap limit includes. */
 const YOUNG_BYTES = { min: 3 * MIB, max: 192 * MIB };
 const OLD_BYTES_MIN = 256 * MIB;
-
-export interface HardLimits {
-  /** The limit of the container, or else the machine's memory. */
-  readonly totalBytes: number;
-  /** The limit of V8's old generation. */
-  readonly heapBytes: number;
-}
 
 export interface LimitSources {
   /** What Node.js reports: the lower of the own cgroup's soft and hard limits, or else the machine's memory. */
@@ -25,7 +19,7 @@ export interface LimitSources {
   readonly read: ReadFile;
 }
 
-export function hardLimits(sources: LimitSources = processSources()): HardLimits {
+export function hardLimits(sources: LimitSources = processSources()): MemoryCapacity {
   const cgroup = cgroupLimits(sources.read);
   return {
     totalBytes: Math.min(ownHardBytes(sources, cgroup), cgroup?.lowestBytes ?? Infinity),
@@ -37,7 +31,7 @@ export function hardLimits(sources: LimitSources = processSources()): HardLimits
  * The limits at which a member refuses to load its data. It tries to start above `memory.high` or the limit
  * of a parent group, where it may survive with swap, because only a running member can be emptied.
  */
-export function startupLimits(sources: LimitSources = processSources()): HardLimits {
+export function startupLimits(sources: LimitSources = processSources()): MemoryCapacity {
   return {
     totalBytes: ownHardBytes(sources, cgroupLimits(sources.read)),
     heapBytes: oldGenerationBytes(sources),

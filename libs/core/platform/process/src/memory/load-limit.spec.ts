@@ -1,19 +1,17 @@
 import fs from 'node:fs';
-import { STATE_SHARE_MAX, memoryShare } from '@conclave/base';
 import { linuxOnly } from '@conclave/testkit/prerequisites';
-import type { HardLimits } from './hard-limits.js';
 import { loadLimit } from './load-limit.js';
-import { memberCapacity } from './memory-capacity.js';
+import { STATE_SHARE_MAX, memoryShare, type MemoryCapacity, memberPlan } from '@conclave/memory';
 
 const MIB = 2 ** 20;
-const limits = (totalMib: number, heapMib: number): HardLimits => ({
+const limits = (totalMib: number, heapMib: number): MemoryCapacity => ({
   totalBytes: totalMib * MIB,
   heapBytes: heapMib * MIB,
 });
 const CONTAINER = limits(512, 259);
 const LARGE = { heapBytes: 0, nativeBytes: 2_000 * MIB };
 
-function withUsage(before: HardLimits, afterCollection = before) {
+function withUsage(before: MemoryCapacity, afterCollection = before) {
   let used = before;
   return loadLimit(CONTAINER, { used: () => used, collect: () => void (used = afterCollection) });
 }
@@ -39,21 +37,15 @@ test.each([
   const totalMib = Number(/raise its memory limit to (\d+) MiB/.exec(message)?.[1]);
   const heapMib = /--max-old-space-size=(\d+)/.exec(message)?.[1];
   expect(heapMib !== undefined).toBe(needsHeap);
-  const share = memoryShare(memberCapacity(limits(totalMib, Number(heapMib ?? 259))), needed);
+  const share = memoryShare(memberPlan(limits(totalMib, Number(heapMib ?? 259))).state, needed);
   expect(share / STATE_SHARE_MAX).toBeCloseTo(0.7, 1);
 });
 
-test('--memory-limit never lowers the capacity', () => {
+test.each(['state', 'usable'] as const)('--memory-limit never lowers the %s memory', (part) => {
   const totalWith = (mib: number): number =>
-    memberCapacity(CONTAINER, { bytes: mib * MIB, source: 'flag' }).totalBytes;
-  expect(totalWith(128)).toBeGreaterThan(memberCapacity(CONTAINER).totalBytes);
-  expect(totalWith(8_192)).toBe(memberCapacity(CONTAINER).totalBytes);
-});
-
-test('--memory-limit does not reduce the memory for a request', () => {
-  const idle = { heapBytes: 247 * MIB, totalBytes: 472 * MIB };
-  expect(memberCapacity(CONTAINER).idle).toMatchObject(idle);
-  expect(memberCapacity(CONTAINER, { bytes: 128 * MIB, source: 'flag' }).idle).toMatchObject(idle);
+    memberPlan(CONTAINER, { bytes: mib * MIB, source: 'flag' })[part].totalBytes;
+  expect(totalWith(128)).toBeGreaterThan(memberPlan(CONTAINER)[part].totalBytes);
+  expect(totalWith(8_192)).toBe(memberPlan(CONTAINER)[part].totalBytes);
 });
 
 linuxOnly(test).each([

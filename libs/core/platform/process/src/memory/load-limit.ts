@@ -1,7 +1,7 @@
 /**
  * Detects that a member is running out of memory while it loads its state.
  *
- * This is the only decision that measures the process. An estimate could refuse data that does fit, and
+ * This is the only refusal that measures the process. An estimate could refuse data that does fit, and
  * during a load, the store's caches are empty.
  */
 import { getHeapSpaceStatistics } from 'node:v8';
@@ -10,12 +10,13 @@ import {
   type LoadLimit,
   MEMORY_WARNING_RATIO,
   STATE_SHARE_MAX,
+  type MemoryCapacity,
+  memberPlan,
   memoryShare,
-} from '@conclave/base';
-import { readOrEmpty } from './cgroup-limit.js';
+} from '@conclave/memory';
 import { processMemory } from './early-collector.js';
-import { type HardLimits, startupLimits } from './hard-limits.js';
-import { memberCapacity } from './memory-capacity.js';
+import { startupLimits } from './hard-limits.js';
+import { anonymousBytes } from './memory-host.js';
 
 const MIB = 2 ** 20;
 /** Above this part of a limit, V8 only collects garbage, or the member has no room to serve. */
@@ -26,12 +27,12 @@ const STEP_BYTES = 64 * MIB;
 
 export interface UsedMemory {
   /** In the same terms as the limits. */
-  used(): HardLimits;
+  used(): MemoryCapacity;
   collect(): void;
 }
 
 export function loadLimit(limits = startupLimits(), memory: UsedMemory = usedMemory()): LoadLimit {
-  const capacity = memberCapacity(limits);
+  const capacity = memberPlan(limits).state;
   const isAbove = (part: number): boolean => {
     const { heapBytes, totalBytes } = memory.used();
     return heapBytes > part * limits.heapBytes || totalBytes > part * limits.totalBytes;
@@ -48,7 +49,7 @@ export function loadLimit(limits = startupLimits(), memory: UsedMemory = usedMem
   };
 }
 
-function describe(needed: Footprint, limits: HardLimits): string {
+function describe(needed: Footprint, limits: MemoryCapacity): string {
   const steps: string[] = [];
   const totalMib = neededMib(needed, 'totalBytes');
   const heapMib = neededMib(needed, 'heapBytes');
@@ -66,9 +67,9 @@ function describe(needed: Footprint, limits: HardLimits): string {
 }
 
 /** Returns the lowest value of one limit with which a state of this size causes no warning. */
-function neededMib(needed: Footprint, limit: keyof HardLimits): number {
+function neededMib(needed: Footprint, limit: keyof MemoryCapacity): number {
   for (let bytes = 2 * STEP_BYTES; ; bytes += STEP_BYTES) {
-    const capacity = memberCapacity({ totalBytes: 2 ** 50, heapBytes: 2 ** 50, [limit]: bytes });
+    const capacity = memberPlan({ totalBytes: 2 ** 50, heapBytes: 2 ** 50, [limit]: bytes }).state;
     if (memoryShare(capacity, needed) < MEMORY_WARNING_RATIO * STATE_SHARE_MAX) return bytes / MIB;
   }
 }
@@ -82,14 +83,6 @@ function usedMemory(): UsedMemory {
       memory.trim();
     },
   };
-}
-
-/**
- * The resident size without mapped files. It is 0 if the process has exited, and except on Linux. For this
- * process, pass `self`, because `/proc` may belong to another PID namespace.
- */
-export function anonymousBytes(pid: number | 'self' | undefined): number {
-  return 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(readOrEmpty(`/proc/${pid}/status`))?.[1] ?? 0);
 }
 
 function oldGenerationBytes(): number {

@@ -1,5 +1,5 @@
 import { FlagReader, defineFlags } from '../flags/flag-table.js';
-import { MEMORY_LIMIT_FLAG, readMemoryLimit } from './memory-budget.js';
+import { MEMORY_LIMIT_FLAG, readMemoryLimit } from './memory-limit.js';
 
 const MIB = 2 ** 20;
 const machineBytes = 8_192 * MIB;

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { NO_PROBE } from '@conclave/base';
 import { applyMemoryBudget } from './apply-budget.js';
-import { memberBudget } from './memory-budget.js';
+import { memberBudget } from '@conclave/memory';
 
 /** The smallest limit of a member, which makes the heap and the allocator retain the least. */
 const SMALLEST_LIMIT = { bytes: 128 * 2 ** 20, source: 'flag' } as const;

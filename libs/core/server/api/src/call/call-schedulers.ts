@@ -1,12 +1,7 @@
 /** A member's request schedulers (ADR 17). */
 import { requestTimeoutMs } from '@conclave/base';
-import {
-  type RequestRunner,
-  RequestScheduler,
-  type RequestType,
-  overloadStatus,
-} from '@conclave/overload';
-import { EtcdError, type Priority } from '@conclave/wire';
+import { type RequestRunner, RequestScheduler, type RequestType } from '@conclave/overload';
+import { EtcdError, type Priority, overloadStatus } from '@conclave/wire';
 import type { ApiOptions, ApiPorts } from '../options.js';
 import type { UnaryCall } from './unary-call.js';
 

@@ -89,7 +89,7 @@ export class MethodHandler implements UnaryHandler, RequestRunner<UnaryCall> {
 
   #run(call: UnaryCall): void {
     // Finding the priority of a transaction already decodes it.
-    if (!this.#api.requestMemory.admit(call)) return;
+    if (!this.#api.writeMemory.admit(call)) return;
     const release = this.#isLongLived ? this.#api.holdToken(this.#scope.headers) : null;
     if (release !== null) call.onFinished(release);
     call.isStarted = true;

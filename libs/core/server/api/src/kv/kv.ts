@@ -87,7 +87,7 @@ export function deleteRange(api: ApiContext, call: UnaryCall, body: Uint8Array):
   const request = DeleteRangeRequest.decode(body);
   const error = checkDelete(request);
   if (error !== null) return call.fail(error);
-  if (!api.requestMemory.admitDeletes(call, { type: 'delete-range', request })) return;
+  if (!api.writeMemory.admitDeletes(call, { type: 'delete-range', request })) return;
   const write = api.access.isEnforced ? ({ type: 'delete-range', request } as const) : null;
   const isRewritten = write !== null && hasInvertedRange(write);
   const entry = isRewritten
@@ -115,7 +115,7 @@ export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   // A small request can make every member hold copies of large values.
   const copiedBytes = api.replica.machine.store.copiedBytes({ type: 'txn', request });
   if (copiedBytes > api.options.copiedBytesMax) return call.fail('copied-values-too-large');
-  if (!api.requestMemory.admitDeletes(call, { type: 'txn', request })) return;
+  if (!api.writeMemory.admitDeletes(call, { type: 'txn', request })) return;
   const proposed = api.access.isEnforced
     ? withoutInvertedRanges({ type: 'txn', request }).request
     : request;

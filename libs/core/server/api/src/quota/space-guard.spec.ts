@@ -1,4 +1,5 @@
-import { type MemoryCapacity, UNLIMITED_MEMORY, encodeUtf8 } from '@conclave/base';
+import { encodeUtf8 } from '@conclave/base';
+import { UNLIMITED_MEMORY, fixedMemory } from '@conclave/memory';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import {
   AlarmAction,
@@ -24,8 +25,8 @@ const KEY = encodeUtf8('k');
 const REFUSAL = `8 ${EtcdError.NO_SPACE}`;
 
 class MemoryBench extends Bench {
-  constructor(memoryCapacity: MemoryCapacity = SMALL) {
-    super({ memoryCapacity });
+  constructor(memoryHost = fixedMemory(SMALL)) {
+    super({ memoryHost });
     this.replica.raiseFeature(FEATURE_SUPPORTED);
   }
 
@@ -120,12 +121,11 @@ test('a member that is full of deleted keys accepts the put that lets a compacti
 
 function resizable(): { bench: MemoryBench; resize(factor: number): void } {
   let totalBytes = SMALL.totalBytes;
-  const capacity = {
-    heapBytes: Infinity,
-    totalBytes,
-    refresh: () => void (capacity.totalBytes = totalBytes),
+  const plan = () => fixedMemory({ heapBytes: Infinity, totalBytes }).plan();
+  return {
+    bench: new MemoryBench({ ...fixedMemory(), plan }),
+    resize: (factor) => void (totalBytes *= factor),
   };
-  return { bench: new MemoryBench(capacity), resize: (factor) => void (totalBytes *= factor) };
 }
 
 test.each(['a poll', 'a put'])('a raised limit applies to %s right after a disarm', (first) => {
@@ -142,6 +142,7 @@ test('a lowered limit raises the alarm', () => {
   const { bench, resize } = resizable();
   while (!bench.api.context.memory.isLow) bench.ok(PUT, { key: KEY });
   resize(0.5);
+  bench.api.ledger.poll(0);
   expect(bench.alarms()).toBe(1);
 });
 

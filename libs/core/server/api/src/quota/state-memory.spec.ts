@@ -1,4 +1,5 @@
 import { NO_PROBE, encodeUtf8 } from '@conclave/base';
+import type { Footprint } from '@conclave/memory';
 import { Bench } from '../testing/bench.js';
 import { SecuredBench } from '../testing/secured-bench.js';
 import { StateMemory } from './state-memory.js';
@@ -8,7 +9,10 @@ function report({ replica: { machine } }: Bench) {
   const seen: Record<string, unknown> = {};
   const memory = new StateMemory(
     machine,
-    { heapBytes: machine.footprint.heapBytes / 0.8, totalBytes: Infinity },
+    {
+      stateShare: ({ heapBytes }: Footprint) => (0.8 * heapBytes) / machine.footprint.heapBytes,
+      refreshPlan() {},
+    },
     {
       ...NO_PROBE,
       gauge: (_name, _value, labels) => void Object.assign(seen, labels),

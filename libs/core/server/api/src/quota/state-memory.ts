@@ -1,14 +1,11 @@
 /** Compares the replicated state with this member's memory, and reports what fills it. */
+import { type Probe, escapeBytes, fromByteString } from '@conclave/base';
 import {
+  type MemoryLedger,
   MEMORY_WARNING_RATIO,
-  type MemoryCapacity,
   MemoryGauge,
-  type Probe,
   STATE_SHARE_MAX,
-  escapeBytes,
-  fromByteString,
-  memoryShare,
-} from '@conclave/base';
+} from '@conclave/memory';
 import type { Machine, StateKind } from '@conclave/statemachine';
 import { DominantPrefix } from './dominant-prefix.js';
 
@@ -31,18 +28,20 @@ const ADVICE: Readonly<Record<StateKind, string>> = {
   'users-and-roles': 'delete users or roles',
 };
 
+type Ledger = Pick<MemoryLedger, 'stateShare' | 'refreshPlan'>;
+
 export class StateMemory {
   readonly #machine: Machine;
-  readonly #capacity: MemoryCapacity;
+  readonly #ledger: Ledger;
   readonly #probe: Probe;
   readonly #gauge: MemoryGauge;
   readonly #prefix = new DominantPrefix();
   #reportedMs = Number.NEGATIVE_INFINITY;
   #warnedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(machine: Machine, capacity: MemoryCapacity, probe: Probe) {
+  constructor(machine: Machine, ledger: Ledger, probe: Probe) {
     this.#machine = machine;
-    this.#capacity = capacity;
+    this.#ledger = ledger;
     this.#probe = probe;
     this.#gauge = new MemoryGauge(probe, 'state');
   }
@@ -53,7 +52,7 @@ export class StateMemory {
     const needsRevision =
       store.compactRevision === store.revision && store.index.size > store.keyCount;
     const shareMax = needsRevision ? COMPACTED_ROOM * STATE_SHARE_MAX : STATE_SHARE_MAX;
-    return memoryShare(this.#capacity, footprint) / shareMax;
+    return this.#ledger.stateShare(footprint) / shareMax;
   }
 
   get isLow(): boolean {
@@ -66,12 +65,11 @@ export class StateMemory {
   }
 
   refreshLimit(): void {
-    this.#capacity.refresh?.();
+    this.#ledger.refreshPlan();
   }
 
   poll(nowMs: number): void {
     const isDue = nowMs - this.#reportedMs >= REPORT_MS;
-    if (isDue) this.refreshLimit();
     const { ratio } = this;
     if (ratio >= SEARCH_RATIO) this.#prefix.step(this.#machine.store.index, this.#kind, nowMs);
     if (!isDue) return;
@@ -91,7 +89,7 @@ export class StateMemory {
 
   get #kind(): StateKind {
     const shares = this.#machine.footprints.map(({ kind, footprint }) => {
-      return { kind, share: memoryShare(this.#capacity, footprint) };
+      return { kind, share: this.#ledger.stateShare(footprint) };
     });
     return shares.reduce((largest, one) => (one.share > largest.share ? one : largest)).kind;
   }

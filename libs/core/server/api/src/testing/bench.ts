@@ -12,6 +12,7 @@ import {
   assert,
   peerAt,
 } from '@conclave/base';
+import { fixedMemory } from '@conclave/memory';
 import { type ProcessView, insightService } from '@conclave/insight';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
 import { v2Attachment } from '@conclave/v2-service';
@@ -93,7 +94,7 @@ export class Bench {
   ) {
     this.auth.jwt = jwt;
     this.api = new Api(
-      { ...API_DEFAULTS, ...options },
+      { ...API_DEFAULTS, memoryHost: fixedMemory(), ...options },
       {
         replica: this.replica,
         probe: this.probe,

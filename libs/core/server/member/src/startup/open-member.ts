@@ -3,7 +3,6 @@
  * determines what a new member starts with.
  */
 import {
-  type LoadLimit,
   ConclaveError,
   type CurrentState,
   type DataDirectory,
@@ -15,6 +14,7 @@ import {
   REPLACE_MEMBER_ADVICE,
   withCodeOf,
 } from '@conclave/base';
+import type { LoadLimit } from '@conclave/memory';
 import { createLogSync, type DurableLog, FIRST_SEGMENT, openLog } from '@conclave/log';
 import { KV_OPTIONS } from '@conclave/mvcc';
 import type { MemberIdentity } from '@conclave/recovery';

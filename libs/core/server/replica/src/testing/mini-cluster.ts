@@ -4,14 +4,13 @@
  */
 import {
   type CurrentState,
-  type MemoryCapacity,
   NO_PROBE,
   type Probe,
   Random,
-  UNLIMITED_MEMORY,
   assertDefined,
   PollLoop,
 } from '@conclave/base';
+import { fixedMemory, type MemoryCapacity } from '@conclave/memory';
 import type { DurableLog } from '@conclave/log';
 import {
   JOINING_LOG,
@@ -231,8 +230,8 @@ export class MiniCluster {
     const advertiseClientURLs = [`http://127.0.0.1:${id}`];
     const settings = { ...SETTINGS_DEFAULT, name: `m${id}`, advertiseClientURLs, quotaBytes: 0 };
     const isOlder = this.#featureOf(id) < Feature.ETCD_3_7;
-    const memoryCapacity = capacities?.[Number(id) - 1] ?? UNLIMITED_MEMORY;
-    const usual = memberOptions({ ...settings, memoryCapacity }, isOlder ? '3.6.9' : '3.7.1');
+    const memoryHost = fixedMemory(capacities?.[Number(id) - 1]);
+    const usual = memberOptions({ ...settings, memoryHost }, isOlder ? '3.6.9' : '3.7.1');
     const { sender, receiver } = usual.snapshots;
     return {
       ...usual,

@@ -31,14 +31,8 @@
  * Invariants: entries ascend by (main, sub). A generation starts with a tombstone only after a
  * compaction. `#starts` lists the entries that directly follow tombstones, in ascending order.
  */
-import {
-  type ByteString,
-  MAP_ENTRY_BYTES,
-  type Revision,
-  STRING_BYTES,
-  type Tally,
-  assertLe,
-} from '@conclave/base';
+import { type ByteString, type Revision, assertLe } from '@conclave/base';
+import { MAP_ENTRY_BYTES, STRING_BYTES, type Tally } from '@conclave/memory';
 import type { StoredVersion, Version } from '../types.js';
 import { type NumberList, countList, numberAt, withRoom, withoutFirst } from './number-list.js';
 

@@ -1,4 +1,5 @@
-import { Random, residentBytes } from '@conclave/base';
+import { Random } from '@conclave/base';
+import { residentBytes } from '@conclave/memory';
 import { testSeed } from '@conclave/testkit';
 import { VersionPacker } from '../encoding/packed-version.js';
 import type { StoredVersion } from '../types.js';

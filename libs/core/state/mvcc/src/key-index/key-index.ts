@@ -8,14 +8,8 @@
  *
  * Callers must treat histories as read-only, and must not retain them across changes.
  */
-import {
-  type ByteString,
-  type Footprint,
-  type Revision,
-  type Tally,
-  assert,
-  assertLe,
-} from '@conclave/base';
+import { type ByteString, type Revision, assert, assertLe } from '@conclave/base';
+import type { Footprint, Tally } from '@conclave/memory';
 import type { PackedVersion } from '../encoding/packed-version.js';
 import type { StoredVersion } from '../types.js';
 import { KeyHistory, isSuccessor } from './key-history.js';

@@ -13,13 +13,8 @@
  *
  * The slot is then `~offset` of the newest link.
  */
-import {
-  type ByteString,
-  EMPTY_BYTES,
-  type Revision,
-  TYPED_ARRAY,
-  type Tally,
-} from '@conclave/base';
+import { type ByteString, EMPTY_BYTES, type Revision } from '@conclave/base';
+import { TYPED_ARRAY, type Tally } from '@conclave/memory';
 import {
   PACKED_OVERHEAD_MAX,
   PackedVersion,

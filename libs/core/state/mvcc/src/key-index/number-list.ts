@@ -4,7 +4,7 @@
  * A short list is an array, because a typed array has about 300 bytes of overhead. A longer one is outside
  * the heap, with four bytes for a number. It is divided into blocks, so no change copies much of it.
  */
-import { TYPED_ARRAY, type Tally } from '@conclave/base';
+import { TYPED_ARRAY, type Tally } from '@conclave/memory';
 
 export type NumberList = number[] | LongList;
 

@@ -1,10 +1,5 @@
-import {
-  RESPONSE_MEMORY_EXHAUSTED,
-  Status,
-  type StreamedMessage,
-  concatBytes,
-  encodeUtf8 as b,
-} from '@conclave/base';
+import { Status, type StreamedMessage, concatBytes, encodeUtf8 as b } from '@conclave/base';
+import { RESPONSE_MEMORY_EXHAUSTED } from '@conclave/memory';
 import {
   EtcdError,
   PutRequest,

@@ -11,17 +11,19 @@
  * If a snapshot replaces the state, a read restarts, unless its stream has begun: then it fails.
  */
 import {
-  type BudgetHolder,
   EMPTY_BYTES,
-  type EvictionReason,
   type MessageSource,
-  RESPONSE_MEMORY_EXHAUSTED,
   type Revision,
   Status,
   type StatusCode,
   StreamedMessage,
   concatBytes,
 } from '@conclave/base';
+import {
+  type BudgetHolder,
+  type EvictionReason,
+  RESPONSE_MEMORY_EXHAUSTED,
+} from '@conclave/memory';
 import { EtcdError } from '@conclave/wire';
 import type { StoreState } from '../state.js';
 import type { ReadErrorCode, PendingRead } from '../types.js';

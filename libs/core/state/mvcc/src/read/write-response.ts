@@ -9,13 +9,13 @@
  */
 import {
   EMPTY_BYTES,
-  RESPONSE_NOT_SENT,
   type Revision,
   Status,
   type StatusCode,
   type StreamedMessage,
   assert,
 } from '@conclave/base';
+import { RESPONSE_NOT_SENT } from '@conclave/memory';
 import {
   type DeleteRangeRequest,
   RangeRequest,

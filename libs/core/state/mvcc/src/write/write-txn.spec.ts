@@ -1,4 +1,5 @@
-import { RESPONSE_NOT_SENT, Status, encodeUtf8 } from '@conclave/base';
+import { Status, encodeUtf8 } from '@conclave/base';
+import { RESPONSE_NOT_SENT } from '@conclave/memory';
 import {
   Compare,
   CompareResult,

@@ -1,4 +1,4 @@
-import { type Footprint, type LoadLimit, residentBytes } from '@conclave/base';
+import { type Footprint, type LoadLimit, residentBytes } from '@conclave/memory';
 import { LogWriter, Member } from '../testing/member.js';
 
 const KEYS = 16_000;

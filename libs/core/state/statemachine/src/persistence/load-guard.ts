@@ -4,7 +4,8 @@
  * Once the process is nearly out of memory, everything that was loaded is discarded. The rest is read only
  * to measure it, so that the message can state the size of the whole state.
  */
-import type { ByteString, EngineRow, LoadLimit, Tally } from '@conclave/base';
+import type { ByteString, EngineRow } from '@conclave/base';
+import type { LoadLimit, Tally } from '@conclave/memory';
 import { attachmentBytes } from '@conclave/lease';
 import type { StateComponents } from '../components.js';
 

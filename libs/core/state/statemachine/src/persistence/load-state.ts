@@ -2,7 +2,8 @@
  * Loads the state from the engine: first the metadata, to check the format and feature number, then
  * this package's rows, the key index, and finally the keys attached to each lease.
  */
-import { type EngineReader, type EngineRow, type LoadLimit, equalBytes } from '@conclave/base';
+import { type EngineReader, type EngineRow, equalBytes } from '@conclave/base';
+import type { LoadLimit } from '@conclave/memory';
 import { DecodeError } from '@conclave/wire';
 import { restoreAuth, restoreRole, restoreUser } from './auth-rows.js';
 import type { StateComponents } from '../components.js';

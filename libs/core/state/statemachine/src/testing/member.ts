@@ -1,12 +1,6 @@
 /** A state machine on an in-memory engine, and a builder for log entries. */
-import {
-  EMPTY_BYTES,
-  type LoadLimit,
-  NO_PROBE,
-  assert,
-  assertDefined,
-  encodeUtf8,
-} from '@conclave/base';
+import { EMPTY_BYTES, NO_PROBE, assert, assertDefined, encodeUtf8 } from '@conclave/base';
+import type { LoadLimit } from '@conclave/memory';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import { V2Keys } from '@conclave/v2-service';
 import {

@@ -16,7 +16,7 @@ import {
   rejectCall,
 } from '@conclave/base';
 import type { HttpCall } from '@conclave/grpc';
-import type { ClientBudget } from '@conclave/overload';
+import type { ClientBudget } from '@conclave/memory';
 import { type Http1Server, chargeSocket, identify } from '@conclave/sockets';
 
 /** Hop-by-hop headers, which HTTP/2 forbids. */

@@ -71,12 +71,16 @@ export function readSettings(
 }
 
 /** Queues the server's SETTINGS and the initial WINDOW_UPDATE of the connection. */
-export function queueServerSettings(control: ControlQueue, limits: GrpcLimits): void {
+export function queueServerSettings(
+  control: ControlQueue,
+  limits: GrpcLimits,
+  windowBytes: number,
+): void {
   // A list within the announced size then always fits in a block, even without compression.
   const headerBytesMax = Math.min(limits.headerBytesMax, limits.headerBlockBytesMax);
   control.settings([
     [Setting.MAX_CONCURRENT_STREAMS, limits.concurrentStreamsMax],
-    [Setting.INITIAL_WINDOW_SIZE, limits.callCreditBytes],
+    [Setting.INITIAL_WINDOW_SIZE, windowBytes],
     [Setting.MAX_HEADER_LIST_SIZE, headerBytesMax],
   ]);
   const more = limits.connectionWindowBytes - WINDOW_DEFAULT;

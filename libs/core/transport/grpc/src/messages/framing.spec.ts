@@ -74,18 +74,3 @@ test('does not copy a message that is within one chunk', () => {
   const [message] = readAll(new MessageReader(10), bytes);
   expect(message?.buffer).toBe(bytes.buffer);
 });
-
-test('rejects a message that memory cannot hold as soon as its length is known', () => {
-  const bytesMax = 4 * 2 ** 20;
-  const failureAt = (length: number) => {
-    const reader = new MessageReader(2 * bytesMax);
-    reader.checkMemory = (bytes) => (bytes > bytesMax ? 'no memory' : null);
-    const prefix = new Uint8Array(5);
-    putMessagePrefix(length, prefix, 0);
-    readAll(reader, prefix);
-    return reader.failure;
-  };
-  expect(failureAt(bytesMax)).toBeNull();
-  expect(failureAt(bytesMax + 1)).toEqual({ type: 'no-memory', text: 'no memory' });
-  expect(failureAt(2 * bytesMax + 1)?.type).toBe('too-large');
-});

@@ -15,7 +15,6 @@ const LARGE_GROWTH = 64;
 /** The reason why a stream's messages cannot be read. */
 export type FramingFailure =
   | { readonly type: 'too-large'; readonly length: number; readonly max: number }
-  | { readonly type: 'no-memory'; readonly text: string }
   /** The compressed flag is set, but the request has no `grpc-encoding`. */
   | { readonly type: 'compressed' }
   | { readonly type: 'inflated-too-large'; readonly max: number }
@@ -24,8 +23,6 @@ export type FramingFailure =
 
 /** Splits the bytes of one stream into messages. */
 export class MessageReader {
-  /** See `GrpcLimits.checkMessageMemory`. */
-  checkMemory: ((bytes: number) => string | null) | undefined = undefined;
   readonly #max: number;
   readonly #isGzip: boolean;
   /** Plain HTTP has no framing, so every chunk is a message. */
@@ -61,6 +58,11 @@ export class MessageReader {
   /** The length of the message that has partly arrived, or -1. */
   get pendingLength(): number {
     return this.#length;
+  }
+
+  /** The bytes of that message that have been read. */
+  get pendingBytes(): number {
+    return this.#bodyBytes;
   }
 
   /** True if the input so far ends inside a message. */
@@ -137,8 +139,6 @@ export class MessageReader {
     if (flag === 1 && !this.#isGzip) return this.#fail({ type: 'compressed' });
     if (flag > 1) return this.#fail({ type: 'bad-flag', flag });
     if (length > this.#max) return this.#fail({ type: 'too-large', length, max: this.#max });
-    const text = length > LARGE_BYTES ? (this.checkMemory?.(length) ?? null) : null;
-    if (text !== null) return this.#fail({ type: 'no-memory', text });
     this.#length = length;
     this.#prefixBytes = 0;
     return true;

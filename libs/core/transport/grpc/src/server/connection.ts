@@ -10,7 +10,7 @@
  * writes frames once per event-loop iteration, and `sweep` checks all timeouts.
  */
 import type { Duplex } from 'node:stream';
-import { type PeerIdentity, unreachable } from '@conclave/base';
+import { type PeerIdentity, unreachable, type RequestMemory } from '@conclave/base';
 import { FRAMES_PER_READ, type InputScheduler, type PacedConnection } from '@conclave/overload';
 import { type ServerConnectionEvents, RequestFrameReader } from './request-frame-reader.js';
 import { ControlQueue, DRAIN_PING, KEEPALIVE_PING } from '../http2/control-queue.js';
@@ -32,6 +32,7 @@ export interface ConnectionHost {
   readonly deadlines: DeadlineWheel;
   readonly flushes: Pick<FlushQueue, 'add'>;
   readonly input: InputScheduler;
+  readonly requests: RequestMemory;
   connectionClosed(connection: Http2ServerConnection): void;
   /** Reports a client that violated the protocol or a limit. */
   rejected(address: string, reason: string): void;
@@ -79,11 +80,11 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.#stateMs = openedMs;
     this.floods = new FloodCounters(limits, openedMs);
     this.pings = new PingPolicy(limits.keepaliveMinTimeMs);
-    this.#streams = new StreamDispatcher(this, openedMs);
+    this.#streams = new StreamDispatcher(this, openedMs, host.requests);
     this.#frames = new RequestFrameReader(this, this.#streams, headerReader);
     this.#parser = new FrameParser(this.#frames);
     this.#watchdog = new Watchdog(limits, openedMs);
-    queueServerSettings(this.control, limits);
+    queueServerSettings(this.control, limits, this.#streams.receiveWindowBytes);
     this.markDirty();
     this.input = PacedSocket.attach(socket, this, host.input);
     this.#listen();

@@ -7,7 +7,15 @@
 import type { Duplex } from 'node:stream';
 
 import { LOGS_PER_SECOND, LOG_BURST, TokenBucket, createInputScheduler } from '@conclave/sockets';
-import { type CallHandler, NO_PROBE, type PeerIdentity, type Probe, timerMs } from '@conclave/base';
+import {
+  type CallHandler,
+  NO_PROBE,
+  type PeerIdentity,
+  type Probe,
+  timerMs,
+  type RequestMemory,
+  UNCOUNTED_REQUESTS,
+} from '@conclave/base';
 import type { InputScheduler } from '@conclave/overload';
 
 import { type ConnectionHost, Http2ServerConnection } from './connection.js';
@@ -30,6 +38,7 @@ export interface GrpcServerOptions {
   readonly shutdownMessage?: string;
   readonly probe?: Probe;
   readonly input?: InputScheduler;
+  readonly requests?: RequestMemory;
 }
 
 export interface GrpcServer {
@@ -63,6 +72,7 @@ class Http2Server implements GrpcServer, ConnectionHost {
   readonly #connections = new Set<Http2ServerConnection>();
   readonly flushes = new FlushQueue();
   readonly input: InputScheduler;
+  readonly requests: RequestMemory;
   /** A shared buffer for Huffman decoding. Its contents are not retained. */
   readonly #scratch: Buffer;
   #sweeper: NodeJS.Timeout | null = null;
@@ -76,6 +86,7 @@ class Http2Server implements GrpcServer, ConnectionHost {
     this.#shutdownMessage = options.shutdownMessage ?? 'the server is shutting down';
     this.#probe = options.probe ?? NO_PROBE;
     this.input = options.input ?? createInputScheduler(this.#probe);
+    this.requests = options.requests ?? UNCOUNTED_REQUESTS;
   }
 
   setMessageBytesMax(messageBytesMax: number): void {

@@ -25,8 +25,6 @@ function framingStatus(failure: FramingFailure): readonly [StatusCode, string] {
         Status.RESOURCE_EXHAUSTED,
         `grpc: received message larger than max (${failure.length} vs. ${failure.max})`,
       ];
-    case 'no-memory':
-      return [Status.INVALID_ARGUMENT, failure.text];
     case 'compressed':
       return [Status.INTERNAL, 'grpc: compressed flag set with identity or empty encoding'];
     case 'inflated-too-large':
@@ -56,7 +54,11 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
   readonly headers: RequestHeaders;
   readonly inbound: ReceiveWindow;
   readonly #reader: MessageReader;
+  readonly #isHttp: boolean;
   #events: ServerCallEvents | null = null;
+  /** A complete message that is waiting for memory. */
+  #unadmitted: Uint8Array | null = null;
+  #awaitsMemory = false;
   #isPaused = false;
   #isReading = false;
   #isHalfCloseNotified = false;
@@ -69,18 +71,17 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     outWindow: number,
     host: ServerCallHost,
   ) {
-    super(id, form.contentType, outWindow, host);
+    super(id, headers.method, form.contentType, outWindow, host);
     this.headers = headers;
     this.isInputEnded = false;
     this.inbound = new ReceiveWindow(host.receiveWindowBytes);
-    const isHttp = form.contentType === '';
-    this.#reader = new MessageReader(host.limits.messageBytesMax, form.isGzip, isHttp);
-    this.#reader.checkMemory = host.limits.checkMessageMemory;
+    this.#isHttp = form.contentType === '';
+    this.#reader = new MessageReader(host.limits.messageBytesMax, form.isGzip, this.#isHttp);
   }
 
   /** Passes the call to its handler, unless its deadline has already passed. */
   start(handler: CallHandler): void {
-    if (!this.startDeadline(this.headers.timeoutMs)) return;
+    if (!this.ticket.admits(0, null) || !this.startDeadline(this.headers.timeoutMs)) return;
     const events = handler.open(this);
     if (!this.isOpen) return;
     this.#events = events;
@@ -91,6 +92,18 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
   refuse(httpStatus: number, code: StatusCode, message: string): void {
     this.httpStatus = httpStatus;
     this.end(code, message);
+  }
+
+  override abort(code: StatusCode, message: string): void {
+    const isRefused = this.#isHttp && this.#events === null && code === Status.RESOURCE_EXHAUSTED;
+    if (isRefused) this.respond(429, [['retry-after', '1']]);
+    super.abort(isRefused ? Status.OK : code, message);
+  }
+
+  override admitted(): void {
+    this.#awaitsMemory = false;
+    this.#deliver();
+    this.#updateWindow();
   }
 
   // Called by the handler.
@@ -119,6 +132,7 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
 
   send(message: Uint8Array | ChunkedMessage): boolean {
     if (!this.#mayQueue()) return true;
+    if (!this.#isHttp && !this.ticket.responds(message.length)) return true;
     const output = this.output;
     output.push(message);
     this.host.countMessage();
@@ -151,7 +165,7 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     if (!this.isOpen) return;
     super.end(code, message);
     // Any further request data is read and discarded.
-    if (this.#isPaused) this.#updateWindow();
+    if (this.#isPaused || this.#awaitsMemory) this.#updateWindow();
   }
 
   pauseInput(): void {
@@ -171,7 +185,6 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     if (this.isOpen) {
       this.#reader.push(bytes, lo, hi);
       this.#deliver();
-      if (this.#reader.pendingLength > this.host.receiveWindowBytes) this.host.widenWindows();
     }
     this.#updateWindow();
   }
@@ -181,9 +194,16 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     this.#deliver();
   }
 
-  /** Sends WINDOW_UPDATE once part of the window is used, unless the handler has paused. */
+  /** Sends WINDOW_UPDATE once part of the window is used, unless the input is held back. */
   #updateWindow(): void {
-    if (this.isInputEnded || this.isClosed || (this.#isPaused && this.isOpen)) return;
+    if (this.isInputEnded || this.isClosed) return;
+    if ((this.#isPaused || this.#awaitsMemory) && this.isOpen) return;
+    const { pendingLength } = this.#reader;
+    if (this.isOpen && pendingLength > this.host.receiveWindowBytes) {
+      this.host.widenWindows();
+      // The message has been admitted, so the client may send all of it.
+      this.inbound.growTo(Math.min(pendingLength, this.host.limits.connectionWindowBytes >> 1));
+    }
     const credit = this.inbound.refill();
     if (credit > 0) this.host.sendWindowUpdate(this.id, credit);
   }
@@ -193,7 +213,7 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     if (this.#isReading) return;
     this.#isReading = true;
     while (this.isOpen && !this.#isPaused) {
-      const message = this.#reader.next();
+      const message = this.#nextMessage();
       if (message === null) break;
       this.host.countMessage();
       this.#events?.message(message);
@@ -202,7 +222,22 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     if (!this.isOpen) return;
     const failure = this.#reader.failure;
     if (failure !== null) this.abort(...framingStatus(failure));
-    else if (this.isInputEnded && !this.#isPaused) this.#notifyHalfClosed();
+    else if (this.isInputEnded && !this.#isPaused && !this.#awaitsMemory) this.#notifyHalfClosed();
+  }
+
+  /** Returns null unless a message is complete and has been admitted. */
+  #nextMessage(): Uint8Array | null {
+    const reader = this.#reader;
+    // The HTTP server admits the body.
+    if (this.#isHttp) return reader.next();
+    const message = this.#unadmitted ?? reader.next();
+    const length = message?.length ?? reader.pendingLength;
+    if (length < 0) return null;
+    this.#awaitsMemory = !this.ticket.admits(message?.length ?? reader.pendingBytes, length);
+    this.#unadmitted = this.#awaitsMemory ? message : null;
+    if (this.#awaitsMemory || message === null) return null;
+    this.ticket.delivered(length);
+    return message;
   }
 
   #notifyHalfClosed(): void {

@@ -17,6 +17,9 @@ import {
   type UnaryResponder,
   type UnaryServerCall,
   putMessagePrefix,
+  type RequestAccount,
+  type RequestTicket,
+  type TicketHolder,
 } from '@conclave/base';
 
 import { CallOutput } from '../messages/call-output.js';
@@ -41,6 +44,7 @@ import { WRITE_QUANTUM_BYTES, type StreamWriter, WriteResult } from '../http2/wr
 export interface ServerCallHost {
   readonly limits: GrpcLimits;
   readonly deadlines: DeadlineWheel;
+  readonly account: RequestAccount;
   readonly encoder: ResponseEncoder;
   /** The connection's send window. */
   outWindow: number;
@@ -72,8 +76,10 @@ const DEADLINE_TEXT = 'context deadline exceeded';
 const FIELD_BYTES = 12;
 const NO_FIELDS: readonly (readonly [name: string, value: string])[] = [];
 
-export class ServerStream implements UnaryResponder, Timer, StreamWriter {
+export class ServerStream implements UnaryResponder, Timer, StreamWriter, TicketHolder {
   readonly id: number;
+  /** The connection releases it. */
+  readonly ticket: RequestTicket;
   timerBucket = -1;
   /** When the client stopped reading, or -1. Maintained by the connection's sweep. */
   stalledSinceMs = -1;
@@ -108,12 +114,22 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
   #code: StatusCode = Status.OK;
   #message = '';
 
-  constructor(id: number, contentType: string, outWindow: number, host: ServerCallHost) {
+  constructor(
+    id: number,
+    method: string,
+    contentType: string,
+    outWindow: number,
+    host: ServerCallHost,
+  ) {
     this.id = id;
     this.#contentType = contentType;
     this.outWindow = outWindow;
     this.host = host;
+    this.ticket = host.account.ticket(method, this);
   }
+
+  /** A request in one frame is small, so it never waits. */
+  admitted(): void {}
 
   get isOpen(): boolean {
     return this.#state === 'open';
@@ -142,6 +158,7 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
 
   /** Passes a complete unary request to its handler, unless its deadline has already passed. */
   startUnary(handler: UnaryHandler, message: Uint8Array, timeoutMs: number | null): void {
+    if (!this.ticket.admits(message.length, message.length)) return;
     if (!this.startDeadline(timeoutMs)) return;
     this.host.countMessage();
     const call = handler.handle(this, this.id, message, timeoutMs, null);
@@ -169,7 +186,7 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
 
   onResponse(_call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {
     if (message instanceof StreamedMessage) return this.endWithStreamed(message);
-    if (this.#state !== 'open') return;
+    if (this.#state !== 'open' || !this.ticket.responds(message.length)) return;
     const length = MESSAGE_PREFIX_BYTES + message.length;
     if (length > FRAME_BYTES_MAX || message instanceof ChunkedMessage) this.output.push(message);
     else this.#response = message;
@@ -180,6 +197,7 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
 
   endWithStreamed(message: StreamedMessage): void {
     if (this.#state !== 'open') return message.cancel();
+    this.ticket.responds(0);
     this.host.countQueued(this.pushStreamed(message));
     this.end(Status.OK, '');
   }

@@ -2,7 +2,7 @@
  * The streams of one server connection: opens them, dispatches their frames, and enforces the
  * stream states and flow control of RFC 9113.
  */
-import { ReceiveWindow, Status } from '@conclave/base';
+import { ReceiveWindow, Status, type RequestAccount, type RequestMemory } from '@conclave/base';
 import { type PacedConnection, RENEWAL_METHOD } from '@conclave/overload';
 import { TokenBucket } from '@conclave/sockets';
 
@@ -57,6 +57,7 @@ const DELAYED_RESETS = 16;
 export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<DecodedRequest> {
   readonly limits: GrpcLimits;
   readonly deadlines: DeadlineWheel;
+  readonly account: RequestAccount;
   readonly encoder = new ResponseEncoder();
   outWindow = WINDOW_DEFAULT;
   initialWindow = WINDOW_DEFAULT;
@@ -66,6 +67,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   /** The streams that the rest of the current input resets, if they are known. Their calls do not start. */
   canceled: ReadonlySet<number> | null = null;
   readonly #owner: StreamOwner;
+  readonly #requests: RequestMemory;
   readonly #control: ControlQueue;
   readonly #floods: FloodCounters;
   readonly #pings: PingPolicy;
@@ -83,10 +85,13 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   /** The last stream that was opened for renewals. */
   #renewalId = 0;
 
-  constructor(owner: StreamOwner, openedMs: number) {
+  constructor(owner: StreamOwner, openedMs: number, requests: RequestMemory) {
     const { limits } = owner;
     this.limits = limits;
-    this.receiveWindowBytes = limits.callCreditBytes;
+    this.account = requests.account();
+    this.#requests = requests;
+    // A client may send this much of each request before it is admitted.
+    this.receiveWindowBytes = requests.isPlentiful ? limits.callCreditBytes : WINDOW_DEFAULT;
     this.deadlines = owner.deadlines;
     this.#owner = owner;
     this.#control = owner.control;
@@ -177,12 +182,12 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   }
 
   /**
-   * Lets a client that sends large requests send each at once, instead of one window per round trip. A stream
-   * must be able to hold a complete message anyway, so the bound on its memory does not change much.
+   * Lets a client that sends large requests send each at once, which saves a round trip. Such requests
+   * cannot wait unread, so memory must be plentiful.
    */
   widenWindows(): void {
     const more = (this.limits.connectionWindowBytes >> 1) - this.receiveWindowBytes;
-    if (more <= 0) return;
+    if (more <= 0 || !this.#requests.isPlentiful) return;
     this.receiveWindowBytes += more;
     for (const call of this.#streams.calls.values()) {
       if (call instanceof Http2ServerCall) call.inbound.widen(more);

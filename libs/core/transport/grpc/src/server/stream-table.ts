@@ -36,6 +36,7 @@ export class StreamTable {
   }
 
   remove(call: ServerStream): void {
+    call.ticket.release();
     if (this.calls.delete(call.id)) this.heldBytes -= call.heldBytes;
   }
 
@@ -84,6 +85,7 @@ export class StreamTable {
   /** Removes and returns all calls. */
   clear(): ServerStream[] {
     const calls = this.calls.values();
+    for (const call of calls) call.ticket.release();
     this.calls.clear();
     this.heldBytes = 0;
     return calls;

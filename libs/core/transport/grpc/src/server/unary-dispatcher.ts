@@ -69,7 +69,13 @@ export class UnaryDispatcher {
     if (unaryHandler === null || !result.ok) return false;
     if (this.#unflushedHandler !== unaryHandler) this.#flush();
     this.#unflushedHandler = unaryHandler;
-    const stream = new ServerStream(id, CONTENT_TYPE, this.#host.initialWindow, this.#host);
+    const stream = new ServerStream(
+      id,
+      result.headers.method,
+      CONTENT_TYPE,
+      this.#host.initialWindow,
+      this.#host,
+    );
     stream.heldBytes = request.heldBytes;
     this.#streams.add(stream);
     // A new stream counts as useful traffic, as its message does.

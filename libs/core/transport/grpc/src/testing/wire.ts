@@ -4,7 +4,7 @@
  */
 import { Duplex } from 'node:stream';
 
-import { type CallHandler, NO_PROBE, peerAt } from '@conclave/base';
+import { type CallHandler, NO_PROBE, peerAt, UNCOUNTED_REQUESTS } from '@conclave/base';
 import { InputScheduler } from '@conclave/overload';
 
 import { type ConnectionHost, Http2ServerConnection } from '../server/connection.js';
@@ -195,6 +195,7 @@ export class Wire implements ConnectionHost {
     scheduler: { yieldTo: (task) => void this.#tasks.push(task) },
     after() {},
   });
+  readonly requests = UNCOUNTED_REQUESTS;
   readonly #tasks: (() => void)[] = [];
   readonly flushes = { add: (): void => void (this.#isDirty = true) };
 

@@ -7,8 +7,7 @@
  *
  * While responses are waiting, those whose readers have stalled are evicted.
  */
-import type { Scheduler } from '../ports/clock.js';
-import type { Probe } from '../ports/probe.js';
+import type { Probe, Scheduler } from '@conclave/base';
 
 /** UNAVAILABLE: the response was rejected or evicted because the budget was exhausted. */
 export const RESPONSE_MEMORY_EXHAUSTED =

@@ -1,31 +1,11 @@
-/**
- * The memory that a server has for what clients create: keys, versions and leases, and watches, streams
- * and connections.
- *
- * A server counts these objects and multiplies by their measured sizes. It does not read its resident size,
- * which includes garbage and caches.
- */
+/** The units in which objects and memory are counted. */
 
-/** What remains below the two limits that end the process, after the program, its caches and its queues. */
+/** An amount of memory below each of the two limits that end a process. */
 export interface MemoryCapacity {
-  /** Below V8's limit on the heap. */
+  /** Below V8's limit on the old generation of the heap. */
   readonly heapBytes: number;
   /** Below the limit of the container or the machine. It includes the heap. */
   readonly totalBytes: number;
-  /** What a member's clients may use in addition to `totalBytes`, less the present size of its caches. */
-  readonly lentBytes?: number;
-  /** If this is absent, no request is refused for its own memory. */
-  readonly idle?: IdleMemory;
-  /** Updates the fields from the present limits, which change if a container is resized. It reads files. */
-  refresh?(): void;
-}
-
-/** What a member without data has free. One large request may take all of it. */
-export interface IdleMemory {
-  readonly heapBytes: number;
-  readonly totalBytes: number;
-  /** The part of `totalBytes` that the caches take once they have filled. */
-  readonly cacheBytes: number;
 }
 
 export const UNLIMITED_MEMORY: MemoryCapacity = { heapBytes: Infinity, totalBytes: Infinity };
@@ -59,25 +39,6 @@ export function residentBytes({ heapBytes, nativeBytes }: Footprint): number {
 export function memoryShare(capacity: MemoryCapacity, footprint: Footprint): number {
   const heapShare = footprint.heapBytes / capacity.heapBytes;
   return Math.max(heapShare, residentBytes(footprint) / capacity.totalBytes);
-}
-
-/** The replicated state may take this share. The rest is reserved for watches, streams and connections. */
-export const STATE_SHARE_MAX = 0.92;
-
-/** From this usage of a budget, logs, `doctor` and the shipped alert warn. */
-export const MEMORY_WARNING_RATIO = 0.75;
-
-/** A server's `state` is what its cluster stores, and `clients` are its watches, streams and connections. */
-export type MemoryBudgetName = 'state' | 'clients';
-
-/** What `conclave_memory_usage_ratio` reports about one budget. */
-export interface MemoryUsage {
-  /** Growth is refused at 1. */
-  readonly ratio: number;
-  /** The kind of object that takes the most, such as `versions` or `watches`. */
-  readonly kind: string;
-  /** The client address or key prefix that holds the most of that kind, or empty. */
-  readonly owner: string;
 }
 
 /** Stops a member from loading a state that would end its process. */

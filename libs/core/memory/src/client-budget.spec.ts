@@ -8,22 +8,20 @@ const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
 
 class Bench {
   stateShare = 0;
-  cachedBytes = 0;
   readonly evicted: string[] = [];
   readonly warnings: LogFields[] = [];
   readonly series: object[] = [];
   readonly budget: ClientBudget;
 
-  constructor(totalBytes = Infinity, lentBytes = 0) {
+  constructor(totalBytes = Infinity) {
     const probe: Probe = {
       ...NO_PROBE,
       gauge: (_name, ratio, labels) => void this.series.push({ ratio, ...labels }),
       log: (_level, _text, fields = {}) => void this.warnings.push(fields),
     };
-    const capacity = { heapBytes: HEAP_BYTES, totalBytes, lentBytes };
+    const capacity = () => ({ heapBytes: HEAP_BYTES, totalBytes });
     const stateShare = (): number => this.stateShare;
-    const cachedBytes = (): number => this.cachedBytes;
-    this.budget = new ClientBudget({ capacity, stateShare, cachedBytes, streamBytes: 0, probe });
+    this.budget = new ClientBudget({ capacity, stateShare, streamBytes: 0, probe });
   }
 
   open(owner: string, method = WATCH, name = owner): Charge {
@@ -173,17 +171,6 @@ describe('ClientBudget', () => {
     for (let i = 0; i < 200; i++) bench.open(`proxy:${i}`).add(0.0025 * HEAP_BYTES);
     bench.open('leaking:1').add(0.47 * HEAP_BYTES);
     expect(bench.budget.usage.owner).toBe('leaking:1');
-  });
-
-  it('leaves to the caches what they take, up to a half', () => {
-    const bench = new Bench(0.75 * HEAP_BYTES, 0.25 * HEAP_BYTES);
-    bench.open('host', '').grow(0, 0.33 * HEAP_BYTES);
-    const ratios = [0, 0.25, 2].map((share, i) => {
-      bench.cachedBytes = share * HEAP_BYTES;
-      bench.budget.poll(1_000 * i);
-      return bench.budget.usage.ratio.toFixed(2);
-    });
-    expect(ratios).toEqual(['0.34', '0.45', '0.68']);
   });
 
   it('retains a share for clients, however large the state is', () => {

@@ -1,4 +1,5 @@
-import { type Metadata, encodeUtf8, residentBytes } from '@conclave/base';
+import { type Metadata, encodeUtf8 } from '@conclave/base';
+import { residentBytes, fixedMemory } from '@conclave/memory';
 import { DeleteRangeRequest, EtcdError, KvService, PutRequest, RangeRequest } from '@conclave/wire';
 import type { RequestOp, TxnRequest } from '@conclave/wire';
 import { Bench, requestBytes } from '../testing/bench.js';
@@ -35,9 +36,11 @@ const nested = (fields: Partial<TxnRequest>): RequestOp => ({
 /** Raises the request limits, and leaves this much memory beside the present data. */
 function limit<B extends Bench>(bench: B, freeBytes: number, heapBytes = Infinity): B {
   const totalBytes = residentBytes(bench.replica.machine.footprint) + freeBytes;
-  const idle = { heapBytes, totalBytes, cacheBytes: 0 };
-  const memoryCapacity = { heapBytes: Infinity, totalBytes: Infinity, idle };
-  Object.assign(bench.api.context.options, { maxTxnOps: 100_000, memoryCapacity });
+  const { options, ledger } = bench.api.context;
+  const plan = { ...fixedMemory().plan(), usable: { heapBytes, totalBytes } };
+  Object.assign(options, { maxTxnOps: 100_000 });
+  options.memoryHost.plan = () => plan;
+  ledger.refreshPlan();
   return bench;
 }
 
@@ -53,42 +56,6 @@ function recordLog({ probe }: Bench): unknown[] {
   Object.defineProperty(probe, 'log', { value: (...line: unknown[]) => lines.push(line[2]) });
   return lines;
 }
-
-test('logs the cause of a series of refusals once', () => {
-  const bench = limit(new Bench(), 13 * MIB);
-  const warnings = recordLog(bench);
-  for (let i = 0; i < 2; i++) bench.api.context.requestMemory.checkSize(4 * MIB);
-  expect(warnings).toMatchObject([{ 'needed-bytes': 16 * MIB, 'free-bytes': 13 * MIB }]);
-});
-
-test('refuses a value that does not fit, without a proposal or an alarm', () => {
-  const bench = limit(new Bench(), 13 * MIB);
-  const status = (mib: number) => bench.status(PUT, { key: KEY, value: new Uint8Array(mib * MIB) });
-  expect(status(4)).toEqual(refusal(EtcdError.REQUEST_TOO_LARGE));
-  bench.api.poll();
-  bench.replica.tasks.run();
-  expect(bench.replica.machine).toMatchObject({ alarms: [], store: { revision: 1 } });
-  expect(status(3)).toBe(OK);
-});
-
-test('the stored data and the caches that fill with it leave less for a request', () => {
-  const bench = limit(new Bench(), 13 * MIB);
-  const { options, requestMemory } = bench.api.context;
-  const empty = options.memoryCapacity;
-  const fits = (totalBytes: number, idle: object): boolean => {
-    Object.assign(options, {
-      memoryCapacity: { ...empty, totalBytes, idle: { ...empty.idle, ...idle } },
-    });
-    return requestMemory.checkSize(3 * MIB) === null;
-  };
-  const caches = { totalBytes: 20 * MIB, cacheBytes: 10 * MIB };
-  expect(fits(Infinity, {})).toBe(true);
-  expect(fits(MIB, caches)).toBe(true);
-  filled(bench, 0);
-  expect(fits(Infinity, {})).toBe(false);
-  expect(fits(Infinity, caches)).toBe(true);
-  expect(fits(MIB, caches)).toBe(false);
-});
 
 test.each<[string, (n: number) => Partial<TxnRequest>]>([
   ['puts', (n) => ({ success: times(n, put) })],
@@ -132,6 +99,14 @@ test('refuses a range delete that does not fit, also in a transaction', () => {
   const halves = [remove(keys(0, 9_000)), nested({ failure: [remove(keys(10_000, 22_000))] })];
   expect(bench.status(TXN, { success: halves })).toEqual(error);
   expect(bench.status(TXN, { success: times(3, () => remove(keys(0, 19_000))) })).toBe(OK);
+});
+
+test('a large delete holds its memory until it has been applied', () => {
+  const bench = filled(new Bench(), 72 * 20_000);
+  const { requests } = bench.api.ledger;
+  const counted = jest.spyOn(requests, 'count');
+  bench.ok(DELETE, keys(0, 10_000));
+  expect(counted.mock.calls).toEqual([[720_000], [-720_000]]);
 });
 
 test('deletes that have not reached the engine count too', () => {

@@ -1,28 +1,23 @@
 /**
- * The one memory budget of a process for everything that clients hold open.
+ * The memory for everything that clients hold open: watches, streams and connections.
  *
  * Each object is a `Charge` to an account. An account may grow only while it holds at most `FREE_FACTOR`
  * times what is still free (the dynamic threshold of Choudhury and Hahne, 1998). The largest account is
  * therefore refused first, and its refusal leaves memory for the others.
  *
- * The budget shrinks as a member's replicated state grows, or as a gateway's caches fill. If it is then
+ * The budget shrinks as a member's replicated state grows, or if the limit is lowered. If it is then
  * overdrawn, the newest charges of the largest *group* are evicted: the accounts of one host and method.
  *
  * Invariant: `#used` is the sum of all accounts and of the shared bytes. An account exists while it has
  * charges.
  */
-import {
-  type Footprint,
-  type MemoryCapacity,
-  MemoryGauge,
-  type MemoryUsage,
-  type Probe,
-  STATE_SHARE_MAX,
-  type WatchMemory,
-  memoryShare,
-} from '@conclave/base';
-import { RENEWAL_METHOD } from './exemptions.js';
-import { hostOf } from './flow.js';
+import { type Probe, type WatchMemory, hostOf } from '@conclave/base';
+import { LeaseService } from '@conclave/wire';
+import { type Footprint, type MemoryCapacity, memoryShare } from './footprint.js';
+import { STATE_SHARE_MAX } from './plan.js';
+import { MemoryGauge, type MemoryUsage } from './usage.js';
+
+const RENEWAL_METHOD = LeaseService.leaseKeepAlive.path;
 
 /** One client can use 32/33 of the budget, and the rest still holds thousands of watches. */
 const FREE_FACTOR = 32;
@@ -35,8 +30,6 @@ const OVERDRAFT = 1 / 32;
 const SMALL_ACCOUNT = OVERDRAFT / 16;
 /** Evictions start well above the overdraft, so that new clients alone never cause one. */
 const EVICTION_ABOVE = 1 + 3 * OVERDRAFT;
-/** Caches take more only if `--memory-limit` exceeds the container's limit, which must not stop all clients. */
-const CACHED_SHARE_MAX = 1 / 2;
 /** Bounds the time of one poll. */
 const EVICTIONS_PER_POLL = 1_000;
 const POLL_MS = 1_000;
@@ -51,11 +44,10 @@ const DOMINANT_SHARE = 1 / 4;
 export type ChargeKind = 'watches' | 'streams' | 'connections';
 
 export interface ClientBudgetOptions {
-  readonly capacity: MemoryCapacity;
-  /** The part of a capacity that the replicated state takes. It is read once a second. */
+  /** What the clients share with the replicated state. It is read once a second. */
+  readonly capacity: () => MemoryCapacity;
+  /** The part of that capacity that the state takes. */
   readonly stateShare: (capacity: MemoryCapacity) => number;
-  /** The part of `capacity.totalBytes` that caches take. It is also read once a second. */
-  readonly cachedBytes?: () => number;
   /** The heap for a stream without watches, including its transport. It differs between the servers. */
   readonly streamBytes: number;
   readonly probe: Probe;
@@ -145,7 +137,6 @@ export class ClientBudget {
   /** By method and owner. A client that leaks one kind of call can thus still make the others. */
   readonly #accounts = new Map<string, Map<string, Account>>();
   readonly #used = { heapBytes: 0, nativeBytes: 0 };
-  /** Without the caches. */
   #capacity: MemoryCapacity;
   /** The part of `#capacity` that clients may use. */
   #available = 1;
@@ -157,8 +148,12 @@ export class ClientBudget {
   constructor(options: ClientBudgetOptions) {
     this.streamBytes = options.streamBytes;
     this.#options = options;
-    this.#capacity = options.capacity;
+    this.#capacity = options.capacity();
     this.#gauge = new MemoryGauge(options.probe, 'clients');
+  }
+
+  get footprint(): Footprint {
+    return this.#used;
   }
 
   /** Reports whether `owner` may add a call of `method`, or a connection if `method` is empty. */
@@ -218,13 +213,8 @@ export class ClientBudget {
   poll(nowMs: number): void {
     if (nowMs - this.#polledMs < POLL_MS) return;
     this.#polledMs = nowMs;
-    const { capacity, cachedBytes, stateShare, probe } = this.#options;
-    const allBytes = capacity.totalBytes + (capacity.lentBytes ?? 0);
-    const totalBytes = Math.max(
-      allBytes - (cachedBytes?.() ?? 0),
-      (1 - CACHED_SHARE_MAX) * allBytes,
-    );
-    this.#capacity = { ...capacity, totalBytes };
+    const { capacity, stateShare, probe } = this.#options;
+    this.#capacity = capacity();
     this.#available = 1 - Math.min(stateShare(this.#capacity), STATE_SHARE_MAX);
     const { usage } = this;
     this.#gauge.set(usage);

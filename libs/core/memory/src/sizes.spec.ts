@@ -1,4 +1,4 @@
-import { gatewayBudget, memberBudget } from './memory-budget.js';
+import { gatewayBudget, memberBudget } from './sizes.js';
 
 const MIB = 2 ** 20;
 /** `spareBytes` is part of the half that is left for the key index. */
