@@ -53,6 +53,7 @@ export const OLDEST_NODE_E2E_TESTS = [
 const HOST_STEPS = 'bootstrap,upgrade,backup,replace-data,lose-quorum,restore-backup';
 const HELM_SCENARIOS = 'delete-pod,wipe,scale,refused-upgrade,upgrade,lost-quorum,restore-file';
 const DEPLOY_TEST = 'tools/system-tests/deploy/main.ts';
+const MEMORY = 'npm run -s memory -- --seed 1';
 const STORM = 'npm run -s bench -- storm --multiples 2 --step-seconds 15';
 
 function buildAndRun(pipeline: Pipeline, line: string): Promise<void> {
@@ -115,6 +116,16 @@ export const GATE_PARTS: readonly Part[] = [
         `${STORM} --workloads writes --paths members`,
         `${STORM} --workloads lists,watches --paths gateway`,
       );
+    },
+  },
+  {
+    name: 'memory',
+    summary: 'The heaviest legal requests to nearly full servers in containers of 256 and 512 MiB',
+    needsTestPrograms: false,
+    variables: DOCKER,
+    run(pipeline) {
+      build(pipeline);
+      runCommands(pipeline, MEMORY, `${MEMORY} --node ${SHIPPED_NODE} --mib 256 --members 3`);
     },
   },
   // Longest first.
