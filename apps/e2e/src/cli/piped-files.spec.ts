@@ -235,8 +235,11 @@ describe('a truncated pipe', () => {
       'roles:\n  cut:\n    permissions:\n      - access: readwrite\n        prefix: app/team-a/\n';
     writeFileSync(at('role.yml'), `authentication: false\n${role}`);
     const apply = 'apply --prune=false --dry-run';
-    const { code, stderr } = await ctl(`${apply} <(head -c -9 role.yml)`);
-    expect({ code, stderr }).toEqual({ code: 3, stderr: expect.stringContaining('last line') });
+    for (const input of ['head -c -9 role.yml', 'head -c -1 role.yml && echo ...']) {
+      const { code, stderr } = await ctl(`${apply} <(${input})`);
+      expect({ code, stderr }).toEqual({ code: 3, stderr: expect.stringContaining('last line') });
+    }
+    expect(await ok(`${apply} <(head -c -1 role.yml && echo && echo ...)`)).toMatch(/team-a\/$/m);
     expect(await ok(`${apply} @role.yml`)).toContain('app/team-a/');
   });
 

@@ -114,7 +114,7 @@ export async function* readImportFile(
   if (head !== null && head.keys !== keys) {
     throw new Error(
       `${name}: the header line has "keys":${head.keys}, but the file contains ${keys}. The file ` +
-        'was truncated or edited; to import it as it is, remove the header line',
+        'was truncated or edited; if you removed keys on purpose, correct that number',
     );
   }
   return { head, keys, isSorted, bytes: bytesRead };

@@ -70,7 +70,7 @@ export function checkNoRemovals(changes: readonly Change[]): string[] {
   const removal = changes.find(({ text }) => text.startsWith('-'));
   if (removal === undefined) return [];
   return [
-    `the input is a pipe that may have been truncated, and it would make the change "${removal.text}"; end it with the line "...", as in <(COMMAND && echo ...), or use a regular file`,
+    `the input is a pipe that may have been truncated, and it would make the change "${removal.text}"; end it with the line "...", as in <(COMMAND && echo && echo ...), or use a regular file`,
   ];
 }
 

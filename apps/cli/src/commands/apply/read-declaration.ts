@@ -12,7 +12,7 @@ import type { Declaration } from './declaration.js';
 /** What a shell substitutes for `<(…)`. */
 const DESCRIPTOR_PATH = /^\/(dev|proc\/self)\/fd\//;
 const CUT_LINE =
-  'the input is a pipe whose last line may have been truncated; end it with a newline, or use a regular file';
+  'the input is a pipe whose last line may have been truncated; end it with a newline, put any "..." on a line of its own, or use a regular file';
 
 export interface DeclarationInput {
   /** The declaration, or all errors in it. */
@@ -47,10 +47,10 @@ function hasEndMarker(bytes: Uint8Array): boolean {
   return text.startsWith('{') || text.endsWith('\n...');
 }
 
-/** A shortened prefix would grant more access. */
+/** A shortened prefix would grant more access. An end marker that is attached to a value would change it. */
 function endsWithinLine(bytes: Uint8Array): boolean {
   const file = fileText(bytes);
-  return file.ok && /[^\n]$/.test(file.text.slice(-1));
+  return file.ok && /[^\n]$|\.\.\.\r?\n$/.test(file.text.slice(-5));
 }
 
 /** Returns the names of the declared users, or the reason why the file is not valid YAML. */

@@ -37,7 +37,7 @@ does not record these.`,
     summary: 'Edits the value of a key in your editor',
     group: 'keys',
     about: `Opens the value in $VISUAL, $EDITOR or vi, and saves it only if the key has not changed
-in the meantime. On a conflict, shows the other change and lets you edit again or overwrite it.
+in the meantime. Otherwise, it shows the other change, which you can merge or overwrite.
 Unsaved edits are kept in a temporary file. Use --hex to edit a binary value.`,
     examples: ['edit app/config'],
     words: ['key', 'none'],

@@ -148,7 +148,7 @@ class EditSession {
       }
       await this.#showOther(seen, result.kv);
       seen = result.kv;
-      const choice = this.#prompt('not saved yet', 'e: edit again, o: overwrite');
+      const choice = this.#prompt('not saved yet', 'e: merge and edit again, o: overwrite');
       if (choice === 'o') continue;
       if (choice !== 'e') return false;
       const theirs = toEditorText(seen?.value ?? null, this.#edited.form.hex)?.text ?? null;
