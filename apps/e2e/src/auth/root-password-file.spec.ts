@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { startWithoutLast } from '../testing/cluster/absent-member.js';
 import { TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { healthy, runApp, until } from '../testing/process.js';
 
@@ -72,11 +73,11 @@ test('a gateway enforces authentication in a new cluster whose last member is ab
   writeFileSync(file, 'secret');
   const flags = ['--root-password-file', file, '--bcrypt-cost=4'];
   const own = (cluster = await TestCluster.start({ members: 0, flags }));
-  const [a, b] = [await own.newMember('a'), await own.newMember('b'), await own.newMember('c')];
+  for (const name of ['a', 'b', 'c']) await own.newMember(name);
   const gateway = await own.newGateway('gateway');
-  for (const member of [a, b]) own.startMember(member);
   // The first outcome that is not a timeout.
-  expect(await read(gateway.clientUrl)).toContain('user name is empty');
+  const [first] = await Promise.all([read(gateway.clientUrl), startWithoutLast(own)]);
+  expect(first).toContain('user name is empty');
   expect(await read(gateway.clientUrl, '--user=root:secret')).toBe('ok');
 
   await runApp('cli', ['auth', 'disable', '--endpoints', gateway.clientUrl, '--user=root:secret']);

@@ -126,21 +126,3 @@ test('a migration continues on a target that was restored without a gap, and ref
     await source.remove();
   }
 });
-
-test('a backup from the first seconds of a cluster is restored with a gap', async () => {
-  await cluster.stop();
-  // The leader waits two seconds for the absent member before it sets the feature number.
-  const before = async (created: TestCluster): Promise<void> => {
-    const all = [...created.members, await created.reserve('absent')];
-    const list = all.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
-    for (const member of created.members) member.flags = [`--initial-cluster=${list}`];
-  };
-  cluster = await TestCluster.start({ members: 2, before });
-  const other = cluster.members[1] as MemberSlot;
-  cluster.forget(other);
-  const early = await save('early.db');
-  const lost = await put(cluster.endpoints, 'lost');
-  await other.process.stop('SIGKILL');
-  await restore(early);
-  expect(await put(cluster.endpoints, 'new')).toBeGreaterThan(lost);
-});

@@ -56,9 +56,11 @@ test('a member reports why it waits, until it serves', async () => {
   const reported = (status: RegExp): Promise<unknown> =>
     until(status.source, () => status.test(manager.output.match(/STATUS=.*/g)?.at(-1) ?? ''));
 
-  const joining = start(0, { NOTIFY_SOCKET: socket, ETCD_AUTO_JOIN: 'true' });
+  const first = start(0, { NOTIFY_SOCKET: socket });
   await reported(/waiting to join the cluster; reason: .*every initial member/);
-  await joining.stop('SIGTERM');
+  const second = start(1, {});
+  await reported(/=serving$/);
+  for (const member of [first, second]) await member.stop('SIGKILL');
   start(0, { NOTIFY_SOCKET: socket });
   await reported(new RegExp(`waiting for a quorum; not connected to .*${url(1)}$`));
   start(1, {});

@@ -154,3 +154,15 @@ test('--initial-cluster', async () => {
   }
   await healthy(members);
 });
+
+test('a member that restarts while the token fills still forms the cluster', async () => {
+  const flags = await createToken('v2');
+  const a = await register('a', flags, 1);
+  const b = await register('b', flags, 2);
+  await a.process.stop('SIGKILL');
+  const c = await environment.startMember('conclave', 'c', flags);
+  await logged(c, 'discovered the cluster');
+  environment.restartMember('conclave', a, flags);
+  await healthy([a, b, c]);
+  expect((await etcdctl(a.clientUrl, ['member', 'list'])).stdout.match(/started/g)).toHaveLength(3);
+});

@@ -4,7 +4,7 @@
  */
 import type { CallHandler, Probe } from '@conclave/base';
 import type { EndpointFactory, NodeView } from '@conclave/client-endpoints';
-import type { Member } from '@conclave/member';
+import type { Member, OwnRegistration } from '@conclave/member';
 import type {
   BackupFacts,
   ConfiguredMembers,
@@ -66,11 +66,8 @@ export interface StartupFeatures {
 export type DynamicBootstrap = Exclude<Bootstrap, { readonly type: 'static' }>;
 
 export interface MemberSource {
-  /**
-   * Rejects if the source is unavailable. `hasWaited`: this data directory has already waited for the other
-   * initial members, and has never run.
-   */
-  resolve(hasWaited?: boolean): Promise<ConfiguredMembers>;
+  /** Rejects if the source is unavailable. */
+  resolve(registration?: OwnRegistration): Promise<ConfiguredMembers>;
   close(): void;
 }
 

@@ -123,9 +123,14 @@ test('reuses the registration that it made with another spelling of the URL', as
 test('accepts its earlier registration in a full token only if its directory has never run', async () => {
   const token = new FakeToken();
   token.members.push(SELF, B, C);
-  await expect(join(token)).rejects.toThrow('discovery: found duplicate id');
   const ports = { probe: NO_PROBE, sleep: async () => undefined };
-  expect(await joinCluster(token, { ...SELF, hasWaited: true }, ports)).toEqual([SELF, B, C]);
+  const record = jest.fn();
+  const joinWith = (isRecorded: boolean) =>
+    joinCluster(token, { ...SELF, registration: { isRecorded, record } }, ports);
+  await expect(joinWith(false)).rejects.toThrow('discovery: found duplicate id');
+  // The next start of a wiped member must fail in the same way.
+  expect(record).not.toHaveBeenCalled();
+  expect(await joinWith(true)).toEqual([SELF, B, C]);
 });
 
 test('accepts a retried registration after a lost response, even as the last member', async () => {

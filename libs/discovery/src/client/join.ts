@@ -7,6 +7,7 @@
  * Network errors are retried indefinitely, after 2, 4, ... 256 s. Registry errors end the join.
  */
 import { ConclaveError, type Probe, backoffMs } from '@conclave/base';
+import type { OwnRegistration } from '@conclave/member';
 import { parseRegistration } from '../names.js';
 import { type Publication, parsePublishedCluster } from '../published-cluster.js';
 
@@ -87,8 +88,7 @@ export interface JoiningMember {
   readonly id: string;
   /** `name=url[,name=url]`. */
   readonly value: string;
-  /** See `MemberSource`. */
-  readonly hasWaited?: boolean;
+  readonly registration?: OwnRegistration | undefined;
 }
 
 /** Long enough for a running cluster to publish to a token that was recreated. */
@@ -142,6 +142,7 @@ export async function joinCluster(
   rejectIfFull(first, self);
   if (first.publication !== null && !isAwaited(first, self)) rejectAsBootstrapped(first, self);
   await register(client, self, ports);
+  self.registration?.record();
   let logged = -1;
   let hasWaited = false;
   for (;;) {
@@ -225,7 +226,7 @@ async function register(client: TokenClient, self: JoiningMember, ports: JoinPor
   if (outcome === 'registered') return;
   const { size, members } = await retry(ports, 'read the token', () => client.read());
   const existing = members.find((m) => m.id === self.id);
-  const isUnused = attempts > 1 || members.length < size || self.hasWaited === true;
+  const isUnused = attempts > 1 || members.length < size || self.registration?.isRecorded === true;
   if (existing?.value !== self.value || !isUnused) throw new DiscoveryError('duplicate-id');
 }
 

@@ -4,7 +4,7 @@
  */
 import { lookup } from 'node:dns/promises';
 import type { Probe } from '@conclave/base';
-import { WaitLog } from '@conclave/member';
+import { WaitLog, type OwnRegistration } from '@conclave/member';
 import {
   type DynamicBootstrap,
   type InitialMember,
@@ -60,9 +60,9 @@ export function findMembers(
   if (usesToken(bootstrap)) checkReachable(config);
   if (config.autoJoin || isDryRun) return joinCandidates(config, bootstrap, probe, isDryRun);
   let found: ConfiguredMembers | null = null;
-  const resolve = async (hasWaited = false): Promise<ConfiguredMembers> => {
+  const resolve = async (registration?: OwnRegistration): Promise<ConfiguredMembers> => {
     if (!found?.isComplete)
-      found = await discoverInitialMembers(config, bootstrap, probe, hasWaited);
+      found = await discoverInitialMembers(config, bootstrap, probe, registration);
     return found;
   };
   return { resolve, close() {} };
@@ -85,13 +85,13 @@ async function discoverInitialMembers(
   config: NodeConfig,
   bootstrap: DynamicBootstrap,
   probe: Probe,
-  hasWaited: boolean,
+  registration: OwnRegistration | undefined,
 ): Promise<ConfiguredMembers> {
   if (bootstrap.type === 'srv') return discoverBySrv(config, bootstrap, probe);
   // A token is only for a new cluster. A joining member can still find the cluster through DNS.
   if (config.initialClusterState !== 'new')
     return { members: config.initialCluster, isComplete: true };
-  const members = await discoverByToken(config, bootstrap, probe, hasWaited);
+  const members = await discoverByToken(config, bootstrap, probe, registration);
   return { members, isComplete: true, source: 'token' };
 }
 
@@ -157,10 +157,10 @@ async function discoverByToken(
   config: NodeConfig,
   bootstrap: TokenBootstrap,
   probe: Probe,
-  hasWaited: boolean,
+  registration: OwnRegistration | undefined,
 ): Promise<readonly ConfiguredMember[]> {
   const [client, token] = [tokenClient(bootstrap), tokenAccess(bootstrap)];
-  const self = { ...ownRegistration(config), hasWaited };
+  const self = { ...ownRegistration(config), registration };
   probe.log('info', 'bootstrapping through discovery', {
     'discovery-token': abbreviateToken(config.initialClusterToken),
     'local-member-id': self.id,

@@ -95,7 +95,7 @@ async function withStartup<T>(
       ),
     transport: joinTransport(peerTls, context.addresses),
     queryPeer: (url, timeoutMs, done) => settle(queryPeer(url, timeoutMs, peerTls), done),
-    resolve: (done, hasWaited) => settle(source.resolve(hasWaited), done),
+    resolve: (done, registration) => settle(source.resolve(registration), done),
     findSelf: (members, done) => settle(findByPeerUrls(config.advertisePeerURLs, members), done),
     readBackups: (done) => settle(features.backups.read(config, probe), done),
     removeFirstStartMark: (done) => settle(features.backups.removeFirstStartMark(config), done),

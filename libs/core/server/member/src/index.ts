@@ -7,7 +7,7 @@ export {
   resolveInitialMembers,
   restoredLog,
 } from './startup/initial-log.js';
-export type { Done, StartupDisk, StartupPorts } from './startup/ports.js';
+export type { Done, OwnRegistration, StartupDisk, StartupPorts } from './startup/ports.js';
 export { type StartedMember, Startup } from './startup/startup.js';
 export { type KnownMember, validateHelloResponse, validateHello } from './peers/handshake.js';
 export {

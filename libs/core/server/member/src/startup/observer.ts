@@ -62,6 +62,7 @@ export class Observer {
   flags: StartFlags;
   readonly #ports: StartupPorts;
   readonly #isDryRun: boolean;
+  readonly #onRegistered: () => void;
   readonly #startMs: number;
   readonly #startWallMs: number;
   /** The facts of the current round. */
@@ -73,13 +74,14 @@ export class Observer {
   #backupsDueMs = 0;
   readonly #recentPeers = new Map<string, { readonly reply: PeerReply; readonly atMs: number }>();
 
-  constructor(flags: StartFlags, ports: StartupPorts, isDryRun: boolean) {
+  constructor(flags: StartFlags, ports: StartupPorts, isDryRun: boolean, onRegistered: () => void) {
     const self = { name: flags.name, peerURLs: flags.advertisePeerURLs };
     this.contacts = new Contacts(self);
     this.namesake = new Namesake(self);
     this.flags = flags;
     this.#ports = ports;
     this.#isDryRun = isDryRun;
+    this.#onRegistered = onRegistered;
     this.#startMs = this.#nowMs;
     this.#startWallMs = ports.clock.wallMs();
   }
@@ -318,11 +320,11 @@ export class Observer {
     const ports = this.#ports;
     if (this.flags.autoJoin !== null) yield* this.listen();
     const { request, autoJoin, initialCluster } = this.flags;
-    const hasWaited = Boolean(this.joinRecord?.incarnation);
+    const own = { isRecorded: Boolean(this.joinRecord?.incarnation), record: this.#onRegistered };
     const found: ConfiguredMembers | Unknown =
       request?.action === 'rejoin' && autoJoin === null
         ? { members: initialCluster, isComplete: true }
-        : yield* orUnknown<ConfiguredMembers>((done) => ports.resolve(done, hasWaited));
+        : yield* orUnknown<ConfiguredMembers>((done) => ports.resolve(done, own));
     const before = this.latest.configured;
     if (before === undefined || isUnknown(before) || !before.isComplete)
       this.#listeningMs = this.#nowMs;

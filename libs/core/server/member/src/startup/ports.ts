@@ -58,6 +58,13 @@ export interface StartupDisk {
   copyAside(requestMs: number, done: Done<void>): void;
 }
 
+/** An empty data directory records its registration with discovery, which a wiped one has lost. */
+export interface OwnRegistration {
+  readonly isRecorded: boolean;
+  /** Call once the registration is known to be this directory's. */
+  record(): void;
+}
+
 export interface StartupPorts {
   readonly clock: Clock;
   readonly probe: Probe;
@@ -67,8 +74,8 @@ export interface StartupPorts {
   listen(done: Done<void>): void;
   readonly transport: JoinTransport;
   queryPeer(url: string, timeoutMs: number, done: Done<PeerReport>): void;
-  /** Returns the members from the flags or discovery. With `hasWaited`, an unused incarnation is stored. */
-  resolve(done: Done<ConfiguredMembers>, hasWaited: boolean): void;
+  /** Returns the members from the flags or from discovery. */
+  resolve(done: Done<ConfiguredMembers>, registration: OwnRegistration): void;
   /** Returns the member whose peer URLs lead to the same addresses as this member's. */
   findSelf(members: readonly KnownPeer[], done: Done<KnownPeer | undefined>): void;
   readBackups(done: Done<BackupFacts>): void;

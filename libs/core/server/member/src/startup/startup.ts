@@ -81,7 +81,7 @@ export class Startup {
     this.#hasForceFlag = flags.force;
     this.#ports = ports;
     this.#isDryRun = isDryRun;
-    this.#observer = new Observer(flags, ports, isDryRun);
+    this.#observer = new Observer(flags, ports, isDryRun, () => this.#prepareToJoin());
     this.#waitLog = new WaitLog(ports.clock, ports.probe);
   }
 

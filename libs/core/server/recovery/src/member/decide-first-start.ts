@@ -125,7 +125,8 @@ function wiped(id: bigint, peerUrl: string): string {
     `member ${hexId(id)} has a wiped data directory; remove the member and add it again: this ` +
     `member may have lost votes and log entries. The peer at ${peerUrl} reports that it has run ` +
     'before. If its volume is missing, mount it and restart the member instead. Otherwise, run ' +
-    '`conclavectl recover rejoin`'
+    '`conclavectl recover rejoin`. If most members have lost their data, first run ' +
+    '`conclavectl recover continue` on one that has it'
   );
 }
 
