@@ -163,7 +163,8 @@ export class Gateway {
         socketEndpoint,
         config.console && consoleEndpoint,
         config.jsonGateway && jsonEndpoint,
-        config.jsonGateway && plainEndpoint({ subscriberBytesMax: config.memoryLimit.bytes / 2 }),
+        config.jsonGateway &&
+          plainEndpoint({ subscriberBytesMax: config.memoryLimit.bytes / 2 }, core.ledger.caches),
         config.v2 && v2Endpoint,
       ].filter((endpoint) => endpoint !== false),
     );

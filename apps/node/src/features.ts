@@ -29,6 +29,7 @@ import { FEED_FLAGS, type FeedOptions, feedOptions } from '@conclave/feed';
 import { attachFeed } from '@conclave/feed/node';
 import { jsonEndpoint, plainEndpoint, socketEndpoint } from '@conclave/http-api';
 import { RejoinLoop, attachJoining } from '@conclave/join-node';
+import type { Caches } from '@conclave/memory';
 import { convertEtcdData, needsConversion } from '@conclave/migration';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
 import {
@@ -151,7 +152,7 @@ function nodeFeatures(config: ProgramConfig, accessLog: AccessLog | null): NodeF
           node.member.attach(IMPORT_SERVICE);
           const backups = attachBackups(node, archiveStore);
           return [
-            endpoints(config),
+            endpoints(config, node.member.api.ledger.caches),
             attachFeed(node, config.feed),
             backups,
             attachConsole(node, traffic, backups),
@@ -165,13 +166,16 @@ function nodeFeatures(config: ProgramConfig, accessLog: AccessLog | null): NodeF
   };
 }
 
-function endpoints({ jsonGateway, v2, pprof, memoryLimit }: NodeConfig): NodeAttachment {
+function endpoints(
+  { jsonGateway, v2, pprof, memoryLimit }: NodeConfig,
+  caches: Caches,
+): NodeAttachment {
   const profiles = () => ({ handle: pprofPage() });
   const all = [
     socketEndpoint,
     jsonGateway && jsonEndpoint,
     // A member's caches take most of its memory.
-    jsonGateway && plainEndpoint({ subscriberBytesMax: memoryLimit.bytes / 4 }),
+    jsonGateway && plainEndpoint({ subscriberBytesMax: memoryLimit.bytes / 4 }, caches),
     v2 && v2Endpoint,
     pprof && profiles,
   ];

@@ -44,6 +44,7 @@ export class GatewayCore {
       requestCopies: REQUEST_COPIES,
       streamBytes: STREAM_BYTES,
     });
+    for (const cache of this.router.caches) this.ledger.caches.add(cache);
     this.links = new LinkPool(options, ports, endpoints, this.router);
   }
 

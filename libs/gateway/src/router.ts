@@ -25,6 +25,7 @@ import {
   TimerWheel,
   URGENT,
 } from '@conclave/base';
+import type { Cache } from '@conclave/memory';
 import { EtcdError, type MethodRule, MethodRules } from '@conclave/wire';
 import { type CallRejection, OVERLOADED, type RouterContext } from './context.js';
 import { MetadataInterner, forwardedMetadata, wantsLeader } from './calls/metadata.js';
@@ -114,9 +115,9 @@ export class Router implements CallHandler {
     return this.#openCalls;
   }
 
-  /** The memory in cached responses and retained events. */
-  get cachedBytes(): number {
-    return this.#context.cache.bytes + this.#sharing.retainedBytes;
+  /** Responses, permissions and retained events. */
+  get caches(): readonly Cache[] {
+    return [...this.#context.cache.caches, this.#sharing];
   }
 
   /** The memory that large responses have reserved. */

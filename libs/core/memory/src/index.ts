@@ -1,5 +1,5 @@
 /** All accounting of a server's memory. The README describes the design. */
-export type { Cache } from './caches.js';
+export { type Cache, CacheMap, Caches } from './caches.js';
 export { type Charge, ClientBudget, type Evictable } from './client-budget.js';
 export {
   type Footprint,

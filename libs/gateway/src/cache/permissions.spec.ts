@@ -32,7 +32,7 @@ function learn(store: PermissionStore, ...tokens: string[]): void {
 }
 
 const stored = (store: PermissionStore, ...tokens: string[]): string[] =>
-  tokens.filter((token) => store.get(client(token).id) !== null);
+  tokens.filter((token) => store.get(client(token).id) !== undefined);
 
 test('credentials contain only the metadata that identifies a client', () => {
   const metadata = new Map(Object.entries({ token: 't', hasleader: 'true' }));

@@ -6,6 +6,7 @@
  * reports the same auth version.
  */
 import { type Metadata, compareBytes, utf8Length } from '@conclave/base';
+import { CacheMap } from '@conclave/memory';
 import type { ChangesSinceResponse, ReaderCredentials } from '@conclave/wire';
 import { CREDENTIAL_NAMES } from '../calls/metadata.js';
 
@@ -61,46 +62,11 @@ class ReadPermissions {
   }
 }
 
-/** Permissions by `ClientCredentials.id`. At its size limit, the oldest entries are evicted. */
-export class PermissionStore {
-  readonly #bytesMax: number;
-  readonly #entries = new Map<string, ReadPermissions>();
-  #bytes = 0;
-
+/** Permissions by `ClientCredentials.id`. */
+export class PermissionStore extends CacheMap<ReadPermissions> {
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+    super(bytesMax, (id, permissions) => OBJECT_BYTES + id.length + permissions.bytes);
   }
-
-  get(id: string): ReadPermissions | null {
-    return this.#entries.get(id) ?? null;
-  }
-
-  set(id: string, permissions: ReadPermissions): void {
-    this.#delete(id);
-    this.#entries.set(id, permissions);
-    this.#bytes += entryBytes(id, permissions);
-    if (this.#bytes <= this.#bytesMax) return;
-    for (const oldest of this.#entries.keys()) {
-      this.#delete(oldest);
-      if (this.#bytes <= this.#bytesMax) break;
-    }
-  }
-
-  clear(): void {
-    this.#entries.clear();
-    this.#bytes = 0;
-  }
-
-  #delete(id: string): void {
-    const permissions = this.#entries.get(id);
-    if (permissions === undefined) return;
-    this.#entries.delete(id);
-    this.#bytes -= entryBytes(id, permissions);
-  }
-}
-
-function entryBytes(id: string, permissions: ReadPermissions): number {
-  return OBJECT_BYTES + id.length + permissions.bytes;
 }
 
 /** A validation request must fit into one link frame. */
@@ -135,7 +101,7 @@ export class BatchReaders {
       if (this.#isSealed || this.#readers.length === READERS_MAX) return false;
       if (this.#bytes + credentials.bytes > READERS_BYTES_MAX) return false;
       this.#bytes += credentials.bytes;
-      reader = { credentials, permissions: this.#store.get(credentials.id) };
+      reader = { credentials, permissions: this.#store.get(credentials.id) ?? null };
       this.#readers.push(reader);
       this.#byId.set(credentials.id, reader);
     }

@@ -27,6 +27,7 @@ import {
   type Revision,
   type UnaryClientCall,
 } from '@conclave/base';
+import type { Cache } from '@conclave/memory';
 import {
   ChangesService,
   ChangesSinceRequest,
@@ -103,8 +104,8 @@ export class ReadCache {
     this.#permissions = new PermissionStore(options.permissionBytesMax);
   }
 
-  get bytes(): number {
-    return this.#entries.bytes;
+  get caches(): readonly Cache[] {
+    return [this.#entries, this.#permissions];
   }
 
   /** The value to pass to `store` for a get that is sent to a member now. */

@@ -156,6 +156,26 @@ test('a slow client blocks no other client and misses no events', () => {
   expect([slow.seen(), model.watchers]).toEqual([expected(model, 2), 1]);
 });
 
+test('retained events give way to other memory, and a slow client still misses none', () => {
+  const { clock, model, clients, cluster } = setUp({});
+  const all = clients(2) as [Client, Client];
+  for (const client of all) client.watch();
+  clock.run(100);
+  all[0].side.isFull = true;
+  for (let i = 0; i < 5_000; i++) {
+    model.commit(1);
+    clock.run(20);
+  }
+  const { caches } = cluster.router;
+  const bytes = (): number => caches.reduce((sum, cache) => sum + cache.bytes, 0);
+  expect(bytes()).toBeGreaterThan(2 * 2 ** 20);
+  for (const cache of caches) cache.resize(0);
+  expect(bytes()).toBeLessThanOrEqual(2 * 2 ** 20);
+  all[0].read();
+  clock.run(5_000);
+  for (const client of all) expect(client.seen()).toEqual(expected(model, 2));
+});
+
 test('a slow client is not cancelled by a compaction of idle revisions', () => {
   const { clock, model, clients } = setUp({ sharedBytesMax: 4_096 });
   const all = clients(4) as [Client, ...Client[]];

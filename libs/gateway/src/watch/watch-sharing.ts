@@ -24,6 +24,7 @@ import {
   peerAt,
   toByteString,
 } from '@conclave/base';
+import type { Cache } from '@conclave/memory';
 import { WatchCreateRequest, WatchResponseBatch } from '@conclave/wire';
 import type { RouterOptions, RouterPorts } from '../options.js';
 import {
@@ -46,10 +47,12 @@ import {
 const WATCHERS_PER_ITERATION = 10_000;
 /** The estimated memory of a `SharedEvents`, excluding its events. */
 const OVERHEAD_BYTES = 512;
+/** With less, even fast clients would return to their own watches, which takes more memory. */
+const RETAINED_BYTES_MIN = 2 * 2 ** 20;
 /** Each refusal of a shared watch makes its clients reopen their streams, so it must be rare. */
 const MEMBER_FULL_MS = 60_000;
 
-export class WatchSharing {
+export class WatchSharing implements Cache {
   readonly options: RouterOptions;
   /** Opens a watch stream that survives the loss of a member. */
   readonly open: (call: ServerCall) => ServerCallEvents;
@@ -64,6 +67,7 @@ export class WatchSharing {
   /** Oldest first. */
   readonly #retained = new Fifo<{ readonly watch: SharedWatch; readonly events: SharedEvents }>();
   #retainedBytes = 0;
+  #bytesMax: number;
   /** The newest events that need over half of the limit. They do not count against it. */
   #oversized: SharedEvents | null = null;
   /** The number of watches that sharing saves the members. */
@@ -79,6 +83,7 @@ export class WatchSharing {
     open: (call: ServerCall) => ServerCallEvents,
   ) {
     this.options = options;
+    this.#bytesMax = options.sharedBytesMax;
     this.#scheduler = scheduler;
     this.#probe = probe;
     this.open = open;
@@ -116,8 +121,29 @@ export class WatchSharing {
     this.#saved += Math.max(0, watch.size - 1) - before;
   }
 
-  get retainedBytes(): number {
-    return this.#retainedBytes - (this.#oversized?.bytes ?? 0);
+  get bytes(): number {
+    return this.#retainedBytes;
+  }
+
+  get plannedBytes(): number {
+    return this.options.sharedBytesMax;
+  }
+
+  resize(bytesMax: number): void {
+    this.#bytesMax = Math.min(this.plannedBytes, Math.max(RETAINED_BYTES_MIN, bytesMax));
+    this.#evict();
+  }
+
+  #evict(): void {
+    const retained = this.#retained;
+    const isFull = (): boolean =>
+      this.#retainedBytes - (this.#oversized?.bytes ?? 0) > this.#bytesMax;
+    while (retained.length > 1 && isFull()) {
+      const oldest = retained.shift() as { watch: SharedWatch; events: SharedEvents };
+      this.#retainedBytes -= OVERHEAD_BYTES + oldest.events.bytes;
+      if (oldest.events === this.#oversized) this.#oversized = null;
+      oldest.watch.evict(oldest.events);
+    }
   }
 
   /** True if a member has recently lacked the memory for a shared watch. */
@@ -141,14 +167,9 @@ export class WatchSharing {
     this.#probe.count('etcd_grpc_proxy_events_coalescing_total', saved);
     this.#retained.push({ watch, events });
     this.#retainedBytes += OVERHEAD_BYTES + events.bytes;
-    const { sharedBytesMax } = this.options;
     // Otherwise the next event would evict a large revision while it is still being delivered.
-    if (events.bytes > sharedBytesMax / 2) this.#oversized = events;
-    while (this.retainedBytes > sharedBytesMax && this.#retained.length > 1) {
-      const oldest = this.#retained.shift() as { watch: SharedWatch; events: SharedEvents };
-      this.#retainedBytes -= OVERHEAD_BYTES + oldest.events.bytes;
-      oldest.watch.evict(oldest.events);
-    }
+    if (events.bytes > this.#bytesMax / 2) this.#oversized = events;
+    this.#evict();
     for (const { client } of watch.subscriptions) this.queue(client);
     this.work();
   }

@@ -26,8 +26,9 @@ const RESPONSE_BYTES_MAX = 4_096;
 const INVALID_SHARE_MAX = 3 / 4;
 
 export class ResponseCache {
+  readonly plannedBytes: number;
   readonly #segmentBytes: number;
-  readonly #segmentsMax: number;
+  #segmentsMax: number;
   readonly #segments: Uint8Array[] = [];
   /** For each segment, the number of invalidations after which it is freed. */
   readonly #invalidationsLeft: number[] = [];
@@ -42,7 +43,8 @@ export class ResponseCache {
 
   constructor(bytesMax: number) {
     this.#segmentBytes = Math.min(SEGMENT_BYTES_MAX, Math.floor(bytesMax / SEGMENTS_MIN));
-    this.#segmentsMax = Math.max(SEGMENTS_MIN, Math.floor(bytesMax / SEGMENT_BYTES_MAX));
+    this.#segmentsMax = this.#segmentsIn(bytesMax);
+    this.plannedBytes = bytesMax;
     const slotCount = Math.max(WAYS, 2 ** Math.floor(Math.log2(bytesMax / BYTES_PER_SLOT)));
     this.#slots = new Float64Array(slotCount);
     this.#tags = new Uint8Array(slotCount);
@@ -98,6 +100,12 @@ export class ResponseCache {
     this.#invalidationsLeft.length = 0;
   }
 
+  /** Evicts the oldest segments, but not the newest. The table keeps its size. */
+  resize(bytesMax: number): void {
+    this.#segmentsMax = this.#segmentsIn(bytesMax);
+    this.#evictTo(this.#segmentsMax);
+  }
+
   /** The memory of the segments. O(segments). */
   get bytes(): number {
     return this.#segments.reduce((bytes, segment) => bytes + segment.length, 0);
@@ -115,13 +123,21 @@ export class ResponseCache {
     if ((this.#invalidationsLeft[at] as number) <= 0) this.#segments[at] = EMPTY_BYTES;
   }
 
-  #addSegment(): void {
-    if (this.#segments.length > 0) this.#freeIfInvalid(this.#segments.length - 1);
-    if (this.#segments.length === this.#segmentsMax) {
+  #segmentsIn(bytes: number): number {
+    return Math.max(1, Math.floor(bytes / Math.max(1, this.#segmentBytes)));
+  }
+
+  #evictTo(segmentsMax: number): void {
+    while (this.#segments.length > segmentsMax) {
       this.#segments.shift();
       this.#invalidationsLeft.shift();
       this.#first++;
     }
+  }
+
+  #addSegment(): void {
+    if (this.#segments.length > 0) this.#freeIfInvalid(this.#segments.length - 1);
+    this.#evictTo(this.#segmentsMax - 1);
     this.#segments.push(new Uint8Array(this.#segmentBytes));
     this.#invalidationsLeft.push(0);
     this.#used = 0;

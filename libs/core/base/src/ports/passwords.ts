@@ -13,6 +13,12 @@ export type PasswordError =
 export interface Passwords {
   /** Whether a password is waiting for a thread. */
   readonly hasBacklog?: boolean;
+  /** The verified passwords, as a `Cache` of `@conclave/memory`. */
+  readonly cache?: {
+    readonly bytes: number;
+    readonly plannedBytes: number;
+    resize(bytesMax: number): void;
+  };
   /**
    * Computes a bcrypt hash. Calls `done` once and asynchronously, unless the returned function
    * cancels it first. `requestBytes` is the memory that the caller holds while it waits.

@@ -9,6 +9,7 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { Fifo, type PasswordError, type Passwords, type Probe } from '@conclave/base';
+import { type Cache, CacheMap } from '@conclave/memory';
 
 /** The part of the `bcrypt` package that is used. It is loaded on first use. */
 interface Bcrypt {
@@ -27,7 +28,9 @@ export interface PasswordOptions {
 
 /** bcrypt ignores any further bytes. */
 const PASSWORD_BYTES_MAX = 72;
-const CACHE_ENTRIES_MAX = 65_536;
+/** About 65,000 passwords. */
+const CACHE_BYTES = 12 * 1024 * 1024;
+const CACHE_ENTRY_BYTES = 190;
 /** The memory of all waiting callers. Each counts its request and `WAITER_BYTES`. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 const WAITER_BYTES = 1024;
@@ -59,8 +62,8 @@ export class BcryptPasswords implements Passwords {
   readonly #queued = new Set<Job>();
   readonly #deliveries = new Fifo<() => void>();
   #waitingBytes = 0;
-  /** Maps a bcrypt hash to the HMAC of its password. */
-  readonly #verified = new Map<string, Buffer>();
+  /** Maps a bcrypt hash to the HMAC of its password. A string takes less memory than a buffer. */
+  readonly #verified = new CacheMap<string>(CACHE_BYTES, () => CACHE_ENTRY_BYTES);
   readonly #key = randomBytes(32);
 
   constructor(options: PasswordOptions, probe: Probe, load = loadBcrypt) {
@@ -69,6 +72,10 @@ export class BcryptPasswords implements Passwords {
     this.#waitingMax = options.waitingMax ?? 1_024;
     this.#probe = probe;
     this.#load = load;
+  }
+
+  get cache(): Cache {
+    return this.#verified;
   }
 
   get hasBacklog(): boolean {
@@ -83,13 +90,12 @@ export class BcryptPasswords implements Passwords {
   verify(password: string, hash: string, done: VerifyDone, requestBytes = 0): () => void {
     const digest = createHmac('sha256', this.#key).update(password).digest();
     const cached = this.#verified.get(hash);
-    if (cached !== undefined && timingSafeEqual(cached, digest)) {
+    if (cached !== undefined && timingSafeEqual(Buffer.from(cached, 'latin1'), digest)) {
       return later(() => done(null, true));
     }
     const work = async (bcrypt: Bcrypt): Promise<string> => {
       if (!(await bcrypt.compare(password, hash))) return '';
-      if (this.#verified.size >= CACHE_ENTRIES_MAX) this.#verified.clear();
-      this.#verified.set(hash, digest);
+      this.#verified.set(hash, digest.toString('latin1'));
       return hash;
     };
     const key = digest.toString('base64') + hash;

@@ -111,6 +111,7 @@ export class ApiContext implements CallRecorder {
     this.access = new Access(ports.replica, ports.auth);
     this.quotas = new QuotaAdmission(ports, this.access, this.quotaBytes);
     this.ledger = memberLedger(options, ports);
+    this.ledger.caches.add(this.access.cache);
     this.memory = new StateMemory(ports.replica.machine, this.ledger, ports.probe);
     this.writeMemory = new WriteMemory(ports.replica.machine, options, this.access, this.ledger);
     this.space = new SpaceGuard(ports, this.quotaBytes, this.memory, () => this.requestTimeoutMs);

@@ -10,17 +10,17 @@
  * roles are sorted, and all of them except root exist. A role's permissions are sorted by key and
  * have distinct ranges.
  */
-import { EMPTY_BYTES, assert, compareBytes, equalBytes } from '@conclave/base';
-import { STRING_BYTES, TYPED_ARRAY } from '@conclave/memory';
-import { type KeyRange, RangeSet, keyRangeOf } from '@conclave/mvcc';
+import { EMPTY_BYTES, assertDefined, compareBytes, equalBytes } from '@conclave/base';
+import { type Cache, STRING_BYTES, TYPED_ARRAY } from '@conclave/memory';
+import { keyRangeOf } from '@conclave/mvcc';
 import {
   type AuthRoleGrantPermissionRequest,
   type AuthRoleRevokePermissionRequest,
   type AuthUserAddRequest,
   type Permission,
-  PermissionType,
 } from '@conclave/wire';
 import type { AuthChange } from './auth-change.js';
+import { PermissionCache } from './permission-cache.js';
 import { RecordMap } from './record-map.js';
 import { sortedNames } from './names.js';
 import { decodePasswordHash } from './password-hash.js';
@@ -86,7 +86,7 @@ export class AuthStore {
   #version = 0;
   readonly #users = new RecordMap(userBytes);
   readonly #roles = new RecordMap(roleBytes);
-  readonly #permissionCache = new Map<string, KeyPermissions>();
+  readonly #permissionCache = new PermissionCache();
   /** By user, since `#loadedRevision`. Local and not stored, so not for use at apply time. */
   readonly #passwordRevisions = new Map<string, number>();
   #loadedRevision = FIRST_AUTH_REVISION;
@@ -115,6 +115,10 @@ export class AuthStore {
 
   get heapBytes(): number {
     return this.#users.heapBytes + this.#roles.heapBytes;
+  }
+
+  get cache(): Cache {
+    return this.#permissionCache;
   }
 
   get revision(): number {
@@ -155,9 +159,12 @@ export class AuthStore {
     if (cached !== undefined) return cached;
     const user = this.#users.get(username);
     if (user === undefined) return null;
-    const permissions = user.roles.includes(ROOT) ? ALL_PERMISSIONS : this.#merge(user);
-    this.#permissionCache.set(username, permissions);
-    return permissions;
+    if (user.roles.includes(ROOT)) return ALL_PERMISSIONS;
+    const roles = user.roles.map((name) =>
+      assertDefined(this.#roles.get(name), 'a granted role exists'),
+    );
+    // The stored name is shared, and the caller's may retain a larger string.
+    return this.#permissionCache.add(user.name, roles);
   }
 
   /** Returns an error unless the caller is an existing user or authentication is disabled. */
@@ -419,25 +426,6 @@ export class AuthStore {
     this.#headChanged = true;
     this.#permissionCache.clear();
     return null;
-  }
-
-  #merge(user: UserRecord): KeyPermissions {
-    const read: KeyRange[] = [];
-    const write: KeyRange[] = [];
-    for (const name of user.roles) {
-      const role = this.#roles.get(name);
-      assert(role !== undefined, 'a granted role exists');
-      for (const { permType, key, rangeEnd } of role.permissions) {
-        const range = keyRangeOf(key, rangeEnd);
-        // A permission that selects no key must not be interpreted as all keys.
-        if (range === null || key.length === 0) continue;
-        // An unknown permission type grants nothing.
-        const both = permType === PermissionType.READWRITE;
-        if (both || permType === PermissionType.READ) read.push(range);
-        if (both || permType === PermissionType.WRITE) write.push(range);
-      }
-    }
-    return { read: new RangeSet(read), write: new RangeSet(write) };
   }
 }
 

@@ -29,6 +29,8 @@ interface TokenState {
 /** Below this size, expired tokens are only removed when they are looked up. */
 const SWEEP_MIN = 1_024;
 const REPORTS_PER_TTL = 10;
+/** A token, its state and its entry. The name of its user is shared with the `AuthStore`. */
+const TOKEN_BYTES = 190;
 
 export class Tokens {
   /** The use of a token is reported at most once in this interval. */
@@ -49,6 +51,10 @@ export class Tokens {
 
   get size(): number {
     return this.#tokens.size;
+  }
+
+  get heapBytes(): number {
+    return TOKEN_BYTES * this.#tokens.size;
   }
 
   /** The number of calls to `forget` and `clear` so far. */

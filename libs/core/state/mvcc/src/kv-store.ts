@@ -18,7 +18,7 @@ import {
   assert,
   assertDefined,
 } from '@conclave/base';
-import type { Footprint } from '@conclave/memory';
+import type { Cache, Footprint } from '@conclave/memory';
 import type { ImportVersion, RangeRequest, TxnRequest } from '@conclave/wire';
 import { type CompactionHash, Compactor } from './compactor.js';
 import { FORMAT, allRows, initialMeta, metaRow, putMeta } from './encoding/rows.js';
@@ -115,8 +115,8 @@ export class KvStore implements MvccStore {
     return this.#staged?.keyCount ?? this.#state.index.live;
   }
 
-  get cachedBytes(): number {
-    return this.#state.records.cachedBytes + this.#state.responseCache.bytes;
+  get caches(): readonly Cache[] {
+    return [this.#state.records, this.#state.responseCache];
   }
 
   get responseBytes(): number {

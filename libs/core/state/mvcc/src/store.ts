@@ -1,5 +1,6 @@
 /** The store's interface, for `statemachine` (writes), `api` (reads) and `watch` (history). */
 import type { ByteString, EngineOp, Revision } from '@conclave/base';
+import type { Cache } from '@conclave/memory';
 import type { RangeRequest, TxnRequest } from '@conclave/wire';
 import type { CompactionHash } from './compactor.js';
 import type { VersionPosition } from './key-index/key-index.js';
@@ -30,8 +31,8 @@ export interface MvccStore {
   readonly compactRevision: Revision;
   readonly gaps: RevisionGaps;
   readonly keyCount: number;
-  /** The present size of the caches of records and responses. */
-  readonly cachedBytes: number;
+  /** The caches of records and responses. They remain the same objects when a state is loaded. */
+  readonly caches: readonly Cache[];
   /** The memory that large responses have reserved. */
   readonly responseBytes: number;
   /** Updates the metrics that count operations. Otherwise they are updated with each batch. */

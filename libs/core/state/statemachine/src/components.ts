@@ -83,6 +83,15 @@ export class StateComponents {
     };
   }
 
+  /** See `Machine.boundedFootprint`. */
+  get boundedFootprint(): Footprint {
+    const [gateways, clients] = [this.sessions.footprint, this.clientSessions.footprint];
+    return {
+      heapBytes: this.tokens.heapBytes + gateways.heapBytes + clients.heapBytes,
+      nativeBytes: this.v2.historyBytes + gateways.nativeBytes + clients.nativeBytes,
+    };
+  }
+
   /** The components that clients can enlarge without limit. All others have a fixed bound. */
   get footprints(): readonly KindFootprint[] {
     const { store, leases, auth, v2 } = this;

@@ -32,6 +32,7 @@ import {
 } from '@conclave/base';
 import { VarintReader, varintSize, writeVarint } from '@conclave/mvcc';
 import { type RequestHeader, type SessionAnswer, SessionRow } from '@conclave/wire';
+import type { Footprint } from '@conclave/memory';
 import { RowKind, idKey, keyId } from './persistence/rows.js';
 import type { ApplyErrorCode, ApplyResult } from './types.js';
 
@@ -77,6 +78,10 @@ export type Admission =
   | { readonly type: 'duplicate'; readonly result: ApplyResult; readonly choices?: number[] }
   | { readonly type: 'rejected'; readonly code: ApplyErrorCode };
 
+/** The objects of a session, and of a stored response without its body. */
+const SESSION_BYTES = 400;
+const RESPONSE_BYTES = 200;
+
 const NEW: Admission = Object.freeze({ type: 'apply' });
 const NO_OWNER: SessionOwner = Object.freeze({ user: '', startMs: 0 });
 
@@ -99,6 +104,11 @@ export class Sessions {
 
   get size(): number {
     return this.#sessions.size;
+  }
+
+  get footprint(): Footprint {
+    const heapBytes = SESSION_BYTES * this.size + RESPONSE_BYTES * this.#totalResponses;
+    return { heapBytes, nativeBytes: this.#totalBytes };
   }
 
   /** Opens a session, or marks an open one as recently used. */

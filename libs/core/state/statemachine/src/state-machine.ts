@@ -229,6 +229,10 @@ export class StateMachine implements Machine {
     return this.#parts.footprint;
   }
 
+  get boundedFootprint(): Footprint {
+    return this.#parts.boundedFootprint;
+  }
+
   get footprints(): readonly KindFootprint[] {
     return this.#parts.footprints;
   }

@@ -151,6 +151,11 @@ export interface Machine {
   /** The memory that the state takes, in total and by kind. It differs between members. */
   readonly footprint: Footprint;
   readonly footprints: readonly KindFootprint[];
+  /**
+   * What tokens, sessions and v2 events take in addition. They have fixed bounds and no request deletes
+   * them, so they must not raise an alarm.
+   */
+  readonly boundedFootprint: Footprint;
   /** The revoked certificates, as the same object until they change. */
   readonly revocations: Revocations;
   readonly archive: ArchiveTimelineView;

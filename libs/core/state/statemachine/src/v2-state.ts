@@ -13,6 +13,8 @@ import { RowKind, V2_HEAD_KEY } from './persistence/rows.js';
 
 export interface V2State {
   readonly footprint: Footprint;
+  /** The part of the retained events that `footprint` omits. */
+  readonly historyBytes: number;
   /** Does a slice of the work of `apply` ahead, without changing the state. Returns true when done. */
   prepare(request: V2Request): boolean;
   /** Returns the encoded response without its Raft fields, or null for an unsupported method. */
@@ -36,6 +38,7 @@ export const V2_UNSUPPORTED = 'the cluster has v2 data, but this build does not 
 
 export class V2IndexOnly implements V2State {
   readonly footprint = { heapBytes: 0, nativeBytes: 0 };
+  readonly historyBytes = 0;
   #head: V2HeadRow | null = null;
   #dirty = false;
 

@@ -13,6 +13,7 @@ import {
   type StatusCode,
   StreamedMessage,
 } from '@conclave/base';
+import type { Cache } from '@conclave/memory';
 import type { KeyRange, MvccEvent, MvccStore } from '@conclave/mvcc';
 import { EncodedEvent } from './encoded-event.js';
 
@@ -87,15 +88,25 @@ function encodeAll(events: readonly EncodedEvent[], withPrevious: boolean): Uint
 }
 
 /** Bounds the memory of all blocks. The oldest are evicted first, and the newest never. */
-export class BlockCache {
+export class BlockCache implements Cache {
   readonly store: MvccStore;
-  readonly #bytesMax: number;
+  readonly plannedBytes: number;
+  #bytesMax: number;
   readonly #blocks = new Fifo<EventBlock>();
   #bytes = 0;
 
   constructor(store: MvccStore, bytesMax: number) {
     this.store = store;
+    this.plannedBytes = this.#bytesMax = bytesMax;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  resize(bytesMax: number): void {
     this.#bytesMax = bytesMax;
+    this.#shrinkTo(bytesMax, 1);
   }
 
   add(block: EventBlock): void {
@@ -108,8 +119,8 @@ export class BlockCache {
     this.#shrinkTo(0);
   }
 
-  #shrinkTo(bytesMax: number): void {
-    while (this.#bytes > Math.max(0, bytesMax)) {
+  #shrinkTo(bytesMax: number, blocksMin = 0): void {
+    while (this.#bytes > Math.max(0, bytesMax) && this.#blocks.length > blocksMin) {
       const oldest = this.#blocks.shift() as EventBlock;
       oldest.bytes = null;
       this.#bytes -= oldest.length;

@@ -10,12 +10,14 @@ export interface InsightContext extends InsightPorts {
 }
 
 export function insightContext(
-  { replica, access, ports: { scheduler } }: ApiContext,
+  { replica, access, ledger, ports: { scheduler } }: ApiContext,
   ports: InsightPorts,
 ): InsightContext {
+  const outlines = new Outlines(replica, scheduler);
+  ledger.caches.add(outlines);
   return {
     ...ports,
-    outlines: new Outlines(replica, scheduler),
+    outlines,
     slow: new SlowCalls(replica, access),
   };
 }

@@ -5,6 +5,7 @@
  * a revision therefore receives all of it again.
  */
 import { ChunkedMessage, Status, assertDefined, toByteString } from '@conclave/base';
+import { CacheMap } from '@conclave/memory';
 import { isSameTimeline } from '@conclave/sdk/same-timeline';
 import { EventType, type KeyValue, WatchResponse } from '@conclave/wire';
 import { ApiError, callError } from './api-error.js';
@@ -49,8 +50,10 @@ const ENTRY_OVERHEAD_BYTES = 512;
 const COMPARED_BYTES = 192;
 
 export class EventEncoder {
-  readonly #cache = new Map<string, WatchUpdate>();
-  #cacheBytes = 0;
+  readonly cache = new CacheMap<Extract<WatchUpdate, { type: 'changes' }>>(
+    CACHE_BYTES_MAX,
+    (name, { events }) => ENTRY_OVERHEAD_BYTES + name.length + events.length,
+  );
 
   /**
    * A large response is neither copied nor compared in full. Two responses that continue the same
@@ -67,16 +70,11 @@ export class EventEncoder {
     const { position, partialEvents } = cursor;
     const numbers = `${position.revision} ${position.raftTerm} ${partialEvents} ${message.length}`;
     const name = `${numbers} ${start.length} ${start}${selection.name}`;
-    const cached = this.#cache.get(name);
+    const cached = this.cache.get(name);
     if (cached !== undefined) return cached;
     const update = updateOf(selection, cursor, WatchResponse.decode(joined(message)));
     if (update.type !== 'changes') return update;
-    if (this.#cacheBytes > CACHE_BYTES_MAX) {
-      this.#cache.clear();
-      this.#cacheBytes = 0;
-    }
-    this.#cache.set(name, update);
-    this.#cacheBytes += ENTRY_OVERHEAD_BYTES + name.length + update.events.length;
+    this.cache.set(name, update);
     return update;
   }
 }

@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
 import { assertDefined, jsonText, type RequestMemory } from '@conclave/base';
+import type { Caches } from '@conclave/memory';
 import { httpExemption } from '@conclave/overload';
 import type { EndpointFactory } from '@conclave/client-endpoints';
 import { AuthService, type RangeResponse } from '@conclave/wire';
@@ -106,14 +107,18 @@ function sendOpenApi({ exchange }: ApiRequest): void {
   exchange.respond(200, { 'Content-Type': JSON_TYPE }, `${jsonText(openApiDocument())}\n`);
 }
 
-/** A program with a memory limit passes a share of it as `subscriberBytesMax`. */
-export function plainEndpoint(overrides: Partial<PlainLimits> = {}): EndpointFactory {
+/** A program with a memory limit passes a share of it as `subscriberBytesMax`, and its ledger's caches. */
+export function plainEndpoint(
+  overrides: Partial<PlainLimits> = {},
+  caches?: Caches,
+): EndpointFactory {
   return ({ limits, services, handler, requests }) => {
     const own = limits.derive(({ messageBytesMax }, requestTimeoutMs) => ({
       ...plainLimits(messageBytesMax, requestTimeoutMs),
       ...overrides,
     }));
     const api = new PlainApi(own, { services, handler }, requests);
+    caches?.add(api.encoder.cache);
     return {
       handle: (request, response, path) => api.handle(request, response, path),
       hint: 'The HTTP API is described at /api/openapi.json',
@@ -130,12 +135,12 @@ export function plainEndpoint(overrides: Partial<PlainLimits> = {}): EndpointFac
 class PlainApi {
   readonly exchanges: OpenExchanges;
   readonly leases: KeyLeases;
+  readonly encoder = new EventEncoder();
   readonly #limits: PlainLimits;
   readonly #callerPorts: CallerPorts;
   readonly #bodies: BodyReader;
   readonly #pages: PageReader;
   readonly #gets: ReadQueue<RangeResponse>;
-  readonly #encoder = new EventEncoder();
   /** A request counts until its calls have ended, even if its client has disconnected. */
   #requests = 0;
   #subscriberBytes = 0;
@@ -211,7 +216,7 @@ class PlainApi {
         pages: this.#pages,
         gets: this.#gets,
         leases: this.leases,
-        encoder: this.#encoder,
+        encoder: this.encoder,
       });
     } finally {
       this.#requests -= Number(!isSubscriber);

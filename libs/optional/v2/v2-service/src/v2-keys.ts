@@ -15,6 +15,10 @@ export class V2Keys implements V2State {
     return { heapBytes, nativeBytes: Math.min(heapBytes, this.store.window.bytes) };
   }
 
+  get historyBytes(): number {
+    return Math.max(0, this.store.window.bytes - this.store.tree.heapBytes);
+  }
+
   prepare(request: V2Request): boolean {
     return this.store.prepare(request);
   }

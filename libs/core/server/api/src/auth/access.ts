@@ -28,6 +28,7 @@ import {
   NUMBER_MAX,
   equalBytes,
 } from '@conclave/base';
+import { type Cache, CacheMap } from '@conclave/memory';
 import type { KeyRange, RangeSet } from '@conclave/mvcc';
 import type { ProposalResult, ReplicaView } from '@conclave/replica';
 import type { WatchPermissions } from '@conclave/watch';
@@ -45,7 +46,9 @@ export type AccessErrorCode = AuthErrorCode | 'bad-token';
 
 /** The number of letters before the index in a simple token. */
 export const TOKEN_LETTERS = 16;
-const CLAIMS_CACHED_MAX = 4_096;
+/** About 4,000 tokens that are signed with RSA. */
+const CLAIMS_CACHED_BYTES = 3 * 2 ** 20;
+const CLAIMS_BYTES = 200;
 const BEARER = 'Bearer ';
 
 export class Access {
@@ -55,7 +58,10 @@ export class Access {
   /**
    * Caches the claims of verified JWTs, because a signature check costs as much as many requests.
    */
-  readonly #claims = new Map<string, JwtClaims>();
+  readonly #claims = new CacheMap<JwtClaims>(
+    CLAIMS_CACHED_BYTES,
+    (token, { username }) => CLAIMS_BYTES + token.length + username.length,
+  );
   readonly #keysOf: (lease: bigint) => Iterable<ByteString>;
 
   constructor(replica: Pick<ReplicaView, 'machine' | 'nowMs'>, ports: AuthPorts | undefined) {
@@ -63,6 +69,10 @@ export class Access {
     this.#keys = ports?.jwt?.keys ?? null;
     this.#wallMs = () => ports?.wallMs() ?? 0;
     this.#keysOf = (lease) => replica.machine.leases.attached(lease);
+  }
+
+  get cache(): Cache {
+    return this.#claims;
   }
 
   /** True if permissions are enforced. */
@@ -249,7 +259,6 @@ export class Access {
     this.#claims.delete(token);
     const claims = readJwt(keys, token, nowSeconds);
     if (claims === null) return 'bad-token';
-    if (this.#claims.size >= CLAIMS_CACHED_MAX) this.#claims.clear();
     this.#claims.set(token, claims);
     return claims;
   }

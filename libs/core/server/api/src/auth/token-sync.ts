@@ -133,7 +133,9 @@ export class TokenSync {
         result = 'done';
         // The response lists the most recently used token first, and `add` expects it last.
         for (const { token, username, remainingMs } of response.tokens.reverse()) {
-          if (this.#isLoginApplied(token)) tokens.add(token, username, sentMs, remainingMs);
+          // All tokens of a user share the stored name.
+          const name = machine.auth.user(username)?.name ?? username;
+          if (this.#isLoginApplied(token)) tokens.add(token, name, sentMs, remainingMs);
         }
       }
       const { nowMs } = this.#replica;

@@ -9,15 +9,30 @@ const STREAM_BYTES = 2_850;
 
 export function memberLedger(
   { memoryHost }: ApiOptions,
-  { replica, scheduler, probe }: ApiPorts,
+  { replica, scheduler, probe, auth }: ApiPorts,
 ): MemoryLedger {
-  return new MemoryLedger({
+  const { machine, watches } = replica;
+  const ledger = new MemoryLedger({
     host: memoryHost,
     scheduler,
     probe,
-    state: () => replica.machine.footprint,
-    responseBytes: () => replica.machine.store.responseBytes,
+    state() {
+      const { footprint, boundedFootprint } = machine;
+      return {
+        heapBytes: footprint.heapBytes + boundedFootprint.heapBytes,
+        nativeBytes: footprint.nativeBytes + boundedFootprint.nativeBytes,
+      };
+    },
+    responseBytes: () => machine.store.responseBytes,
     requestCopies: REQUEST_COPIES,
     streamBytes: STREAM_BYTES,
   });
+  const caches = [
+    ...machine.store.caches,
+    machine.auth.cache,
+    watches.blocks,
+    auth?.passwords.cache,
+  ];
+  for (const cache of caches) if (cache !== undefined) ledger.caches.add(cache);
+  return ledger;
 }

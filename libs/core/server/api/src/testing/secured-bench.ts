@@ -5,14 +5,14 @@
 import { encodeUtf8, type Metadata } from '@conclave/base';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { PermissionType } from '@conclave/wire';
-import type { AuthPorts } from '../options.js';
+import type { ApiOptions, AuthPorts } from '../options.js';
 import { Bench } from './bench.js';
 
 const AUTH = '/etcdserverpb.Auth';
 
 export class SecuredBench extends Bench {
-  constructor(jwt: AuthPorts['jwt'] = null) {
-    super({}, jwt);
+  constructor(jwt: AuthPorts['jwt'] = null, options: Partial<ApiOptions> = {}) {
+    super(options, jwt);
     this.replica.raiseFeature(FEATURE_SUPPORTED);
     for (const name of ['root', 'ann', 'eve']) this.ok(`${AUTH}/UserAdd`, { name, password: name });
     this.ok(`${AUTH}/RoleAdd`, { name: 'a' });

@@ -192,6 +192,26 @@ test('replacing the state fails a stream that has begun, and restarts a waiting 
 });
 
 describe('a store that exceeds its cache', () => {
+  it('keeps its caches within a smaller size, and refills the spare memory afterward', () => {
+    const harness = filled({ cacheBytesMax: 1_024 * KIB, spareBytes: 4_096 * KIB });
+    const expected = collected(harness);
+    const { caches } = harness.store;
+    const cachedBytes = (): number => caches.reduce((sum, { bytes }) => sum + bytes, 0);
+    const bytesAfterReads = (): number => {
+      for (let i = 0; i < 200; i++) put(harness, (i * 7) % 200, (i % 21) * KIB);
+      harness.flush();
+      for (let i = 0; i < 200; i++) collected(harness, { key: b(`k${1000 + i}`) });
+      expect(collected(harness).length).toBeGreaterThanOrEqual(expected.length);
+      return cachedBytes();
+    };
+    expect(bytesAfterReads()).toBeGreaterThan(1_500 * KIB);
+    for (const cache of caches) cache.resize(100 * KIB);
+    expect(cachedBytes()).toBeLessThanOrEqual(200 * KIB);
+    expect(bytesAfterReads()).toBeLessThanOrEqual(220 * KIB);
+    for (const cache of caches) cache.resize(cache.plannedBytes);
+    expect(bytesAfterReads()).toBeGreaterThan(1_500 * KIB);
+  });
+
   it('caches compressed records, which survive a slow reader, a disconnect and a compaction', () => {
     const harness = filled({ spareBytes: 4_096 * KIB, streamedBytesMin: 100 });
     const expected = collected(harness);

@@ -29,7 +29,7 @@ export function recordId(main: Revision, sub: number): RecordId {
 }
 
 export class RecordCache {
-  readonly #bytesMax: number;
+  #bytesMax: number;
   readonly #slab = new Slab();
   #young = new Map<RecordId, Uint8Array>();
   #old = new Map<RecordId, Uint8Array>();
@@ -60,6 +60,15 @@ export class RecordCache {
   put(main: Revision, sub: number, record: Uint8Array): void {
     const id = recordId(main, sub);
     if (!this.#young.has(id)) this.#add(id, this.#slab.copy(record));
+  }
+
+  resize(bytesMax: number): void {
+    const isSmaller = bytesMax < this.#bytesMax;
+    this.#bytesMax = bytesMax;
+    if (!isSmaller || this.bytes <= bytesMax) return;
+    if (this.#youngBytes > bytesMax) return this.clear();
+    this.#old.clear();
+    this.#oldBytes = 0;
   }
 
   clear(): void {
@@ -112,7 +121,7 @@ interface WriteSegment {
 }
 
 export class WriteCache {
-  readonly #bytesMax: number;
+  #bytesMax: number;
   readonly #unreadBytesMax: number;
   readonly #segmentBytes: number;
   readonly #slab = new Slab();
@@ -123,7 +132,7 @@ export class WriteCache {
   #segmentsSinceRead = 0;
 
   constructor(bytesMax: number, unreadBytesMax = UNREAD_BYTES_MAX) {
-    this.#unreadBytesMax = Math.min(bytesMax, unreadBytesMax);
+    this.#unreadBytesMax = unreadBytesMax;
     this.#bytesMax = bytesMax;
     this.#segmentBytes = Math.min(SEGMENT_BYTES_MAX, Math.floor(bytesMax / SEGMENTS_MIN));
   }
@@ -165,6 +174,14 @@ export class WriteCache {
     return this.#slab.copy(segment.bytes.subarray(begin, segment.ends[at]));
   }
 
+  /** Evicts the oldest segments, but not the newest. */
+  resize(bytesMax: number): void {
+    this.#bytesMax = bytesMax;
+    // The positions of the newest segment may exceed the size until the next one begins.
+    const newestBytes = (this.#segments.at(-1)?.ends.length ?? 0) * POSITION_BYTES;
+    while (this.#segments.length > 1 && this.#bytes - newestBytes > bytesMax) this.#evictOldest();
+  }
+
   clear(): void {
     this.#segments = [];
     this.#firstMains = [];
@@ -190,11 +207,10 @@ export class WriteCache {
     let bytes: Uint8Array | null = null;
     this.#bytes += this.#segmentBytes;
     const isIdle = ++this.#segmentsSinceRead > IDLE_SEGMENTS;
+    const unreadBytesMax = Math.min(this.#bytesMax, this.#unreadBytesMax);
     for (let oldest = segments[0]; oldest !== undefined; oldest = segments[0]) {
-      if (this.#bytes <= (oldest.isRead && !isIdle ? this.#bytesMax : this.#unreadBytesMax)) break;
-      segments.shift();
-      this.#firstMains.shift();
-      this.#bytes -= this.#segmentBytes + oldest.ends.length * POSITION_BYTES;
+      if (this.#bytes <= (oldest.isRead && !isIdle ? this.#bytesMax : unreadBytesMax)) break;
+      this.#evictOldest();
       bytes = oldest.bytes;
     }
     bytes ??= new Uint8Array(this.#segmentBytes);
@@ -202,6 +218,12 @@ export class WriteCache {
     segments.push(segment);
     this.#firstMains.push(main);
     return segment;
+  }
+
+  #evictOldest(): void {
+    const oldest = this.#segments.shift() as WriteSegment;
+    this.#firstMains.shift();
+    this.#bytes -= this.#segmentBytes + oldest.ends.length * POSITION_BYTES;
   }
 
   /** Returns the last segment that starts at or before (main, sub). */

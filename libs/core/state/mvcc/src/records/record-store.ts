@@ -18,6 +18,7 @@ import {
   yieldToBackground,
   fatalCauseOf,
 } from '@conclave/base';
+import type { Cache } from '@conclave/memory';
 import { Slab } from '../encoding/record.js';
 import { versionRow } from '../encoding/rows.js';
 import { RecordCache, WriteCache } from './caches.js';
@@ -66,7 +67,7 @@ export interface RecordStorePorts {
   readonly spareBytes: () => number;
 }
 
-export class RecordStore {
+export class RecordStore implements Cache {
   overlay: Overlay;
   /** A snapshot of an engine is only an `EngineReader`. */
   engine: EngineReader & Partial<StoredValueReader>;
@@ -83,6 +84,8 @@ export class RecordStore {
   #fitsUncompressed = true;
   readonly #keys = new Slab();
   readonly #cacheBytesMax: number;
+  /** What `resize` allows for all three caches. */
+  #allowedBytes = Infinity;
   readonly #ports: RecordStorePorts;
   #queue: Miss[] = [];
   #scheduled = false;
@@ -105,8 +108,22 @@ export class RecordStore {
     return this.#epoch;
   }
 
-  get cachedBytes(): number {
+  /** The size of the caches, without the overlay. */
+  get bytes(): number {
     return this.#written.bytes + this.#cache.bytes + this.#ranged.bytes;
+  }
+
+  get plannedBytes(): number {
+    return this.#cacheBytesMax + this.#ports.spareBytes();
+  }
+
+  /** The spare memory is given up first. */
+  resize(bytesMax: number): void {
+    this.#allowedBytes = bytesMax < this.plannedBytes ? bytesMax : Infinity;
+    const halfBytes = Math.min(bytesMax, this.#cacheBytesMax) / 2;
+    this.#written.resize(halfBytes);
+    this.#cache.resize(halfBytes);
+    if (this.#ranged.bytes > 0 && this.bytes > bytesMax) this.#resizeRangeCache();
   }
 
   /** The estimated number of records to process per event-loop iteration. */
@@ -221,7 +238,7 @@ export class RecordStore {
   /** Gives the range cache the memory that the other caches do not use. */
   #resizeRangeCache(): void {
     const used = this.#written.bytes + this.#cache.bytes;
-    const free = this.#cacheBytesMax + this.#ports.spareBytes() - used;
+    const free = Math.min(this.plannedBytes, this.#allowedBytes) - used;
     const size = this.engine.sizeBytes?.();
     const data = size?.inUse ?? Infinity;
     this.#fitsUncompressed = data <= free;

@@ -92,10 +92,11 @@ export class AuthApplier {
   ): { readonly token: string } | AuthErrorCode {
     const { auth, tokens } = this.#parts;
     if (!auth.enabled) return 'auth-not-enabled';
-    if (auth.user(name) === null) return 'login-failed';
+    const user = auth.user(name);
+    if (user === null) return 'login-failed';
     if (header.authRevision < auth.revision) return 'old-auth-revision';
     const token = `${simpleToken}.${index}`;
-    tokens.add(token, name, nowMs);
+    tokens.add(token, user.name, nowMs);
     return { token };
   }
 

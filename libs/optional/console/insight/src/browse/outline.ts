@@ -35,6 +35,8 @@ const MARK_VISITS = 256;
 const FOLDER_VISITS = 64;
 /** New keys lie between the marks and slow down each window, so too many force a rebuild. */
 const NEW_KEYS_MAX = 100_000;
+const MARK_BYTES = 40;
+const FOLDER_BYTES = 130;
 
 /** Selects the keys of an outline. */
 export interface TreeLevel {
@@ -89,6 +91,15 @@ export class Outline {
     this.#data = data;
     this.#generation = index.generation;
     this.#indexSize = index.size;
+  }
+
+  /** The estimated memory. O(marks and folders). */
+  get bytes(): number {
+    const { marks, folders } = this.#data;
+    let bytes = 0;
+    for (const mark of marks) bytes += MARK_BYTES + mark.length;
+    for (const name of folders.keys()) bytes += FOLDER_BYTES + name.length;
+    return bytes;
   }
 
   /** False if the outline must be rebuilt or its revision was compacted. */

@@ -6,6 +6,7 @@
  * requests are queued. A build is cancelled when its last waiter leaves.
  */
 import type { Revision, Scheduler } from '@conclave/base';
+import type { Cache } from '@conclave/memory';
 import {
   type Outline,
   type OutlineResult,
@@ -16,6 +17,7 @@ import type { Cancel, ReplicaView } from '@conclave/replica';
 
 /** An outline of 1,000,000 keys takes about 300 kB. */
 const CACHED_MAX = 16;
+const CACHED_BYTES = 32 * 2 ** 20;
 const CACHE_TTL_MS = 30_000;
 const BUILDS_MAX = 4;
 const WAITING_MAX = 1_000;
@@ -34,12 +36,16 @@ interface CacheEntry {
   readonly revision: Revision;
   readonly waiters: Set<OutlineWaiter>;
   outline: Outline | null;
+  /** 0 until the outline is built. */
+  bytes: number;
   /** Cancels the build. Null while it is queued and after it has finished. */
   stop: Cancel | null;
   usedMs: number;
 }
 
-export class Outlines {
+export class Outlines implements Cache {
+  readonly plannedBytes = CACHED_BYTES;
+  #bytesMax = CACHED_BYTES;
   readonly #replica: Pick<ReplicaView, 'machine' | 'nowMs' | 'after'>;
   readonly #scheduler: Scheduler;
   /** By name, in least recently used order. */
@@ -54,6 +60,22 @@ export class Outlines {
     this.#scheduler = scheduler;
   }
 
+  get bytes(): number {
+    let bytes = 0;
+    for (const entry of this.#cache.values()) bytes += entry.bytes;
+    return bytes;
+  }
+
+  /** Retains the most recently used outline, through which a user may be scrolling. */
+  resize(bytesMax: number): void {
+    this.#bytesMax = bytesMax;
+    const cache = this.#cache;
+    while (
+      (cache.size > CACHED_MAX || (cache.size > 1 && this.bytes > bytesMax)) &&
+      this.#dropOldest()
+    );
+  }
+
   /** `name` identifies the level and revision. Returns null if there are too many waiters. */
   request(
     name: string,
@@ -65,7 +87,16 @@ export class Outlines {
     if (entry?.outline?.isValid === false) entry = undefined;
     if (entry === undefined) {
       if (this.#waiting >= WAITING_MAX) return null;
-      entry = { name, level, revision, waiters: new Set(), outline: null, stop: null, usedMs: 0 };
+      entry = {
+        name,
+        level,
+        revision,
+        waiters: new Set(),
+        outline: null,
+        bytes: 0,
+        stop: null,
+        usedMs: 0,
+      };
       this.#queue.push(entry);
     }
     this.#cache.delete(name);
@@ -124,11 +155,13 @@ export class Outlines {
     const waiters = [...entry.waiters];
     entry.waiters.clear();
     this.#waiting -= waiters.length;
-    if (result.ok) entry.outline = result.outline;
-    else this.#forget(entry);
+    if (result.ok) {
+      entry.outline = result.outline;
+      entry.bytes = entry.name.length + result.outline.bytes;
+    } else this.#forget(entry);
     this.#ended(entry);
     for (const waiter of waiters) waiter.done(result);
-    while (this.#cache.size > CACHED_MAX && this.#dropOldest());
+    this.resize(this.#bytesMax);
   }
 
   #ended(entry: CacheEntry): void {
