@@ -55,6 +55,7 @@ export { jsonText, quoteText, quotedBytes } from './text/quote-text.js';
 export { ResponseCache, keyHash } from './collections/response-cache.js';
 export { ChunkedMessage } from './calls/chunked-message.js';
 export { type MessageSource, StreamedMessage } from './calls/streamed-message.js';
+export { LargeMap, LargeSet, TABLE_LIMIT, hasRoom } from './collections/large-map.js';
 export { NumberMap } from './collections/number-map.js';
 export { invisibleCharacterIn } from './text/invisible-character.js';
 export { parsePeerUrls } from './text/peer-urls.js';

@@ -1,4 +1,4 @@
-import { type LogFields, NO_PROBE, type Probe } from '@conclave/base';
+import { type LogFields, NO_PROBE, type Probe, TABLE_LIMIT } from '@conclave/base';
 import { type Charge, ClientBudget } from './client-budget.js';
 
 const KIB = 1024;
@@ -43,6 +43,23 @@ class Bench {
 }
 
 describe('ClientBudget', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  test('admits no more watches or streams than a Map can hold', () => {
+    jest.replaceProperty(TABLE_LIMIT, 'entriesMax', 10);
+    const bench = new Bench();
+    const first = bench.open('a:1');
+    for (const bytes of [KIB, KIB, KIB, -KIB]) first.add(bytes);
+    expect(bench.leak('b:1', 'c:1')).toBe(8);
+    expect(bench.budget.admits('d:1', KEEP_ALIVE)).toBe(true);
+    first.release();
+    expect(bench.leak('d:1')).toBe(2);
+    const streams = Array.from({ length: 7 }, () => bench.open('e:1'));
+    expect(bench.budget.admits('f:1', WATCH)).toBe(false);
+    streams[0]?.release();
+    expect(bench.budget.admits('f:1', WATCH)).toBe(true);
+  });
+
   it('lets one client use nearly everything, and then refuses only its watches', () => {
     const bench = new Bench();
     bench.open('medium:1').add(1_000 * KIB);

@@ -8,10 +8,12 @@
  * The budget shrinks as a member's replicated state grows, or if the limit is lowered. If it is then
  * overdrawn, the newest charges of the largest *group* are evicted: the accounts of one host and method.
  *
+ * However much memory is free, there are no more watches, or charges, than one `Map` can hold.
+ *
  * Invariant: `#used` is the sum of all accounts and of the shared bytes. An account exists while it has
  * charges.
  */
-import { type Probe, type WatchMemory, hostOf } from '@conclave/base';
+import { type Probe, TABLE_LIMIT, type WatchMemory, hostOf } from '@conclave/base';
 import { LeaseService } from '@conclave/wire';
 import { type Footprint, type MemoryCapacity, memoryShare } from './footprint.js';
 import { STATE_SHARE_MAX } from './plan.js';
@@ -83,6 +85,7 @@ export class Charge implements WatchMemory {
   #heapBytes = 0;
   #nativeBytes = 0;
   #watchBytes = 0;
+  #watches = 0;
   #isReleased = false;
 
   constructor(budget: ClientBudget, account: Account, holder: Evictable) {
@@ -92,7 +95,8 @@ export class Charge implements WatchMemory {
   }
 
   admits(): boolean {
-    return this.#budget.admits(this.#account.owner, this.#account.method);
+    const { owner, method } = this.#account;
+    return this.#budget.watches < TABLE_LIMIT.entriesMax && this.#budget.admits(owner, method);
   }
 
   grow(heapBytes: number, nativeBytes: number): void {
@@ -105,7 +109,12 @@ export class Charge implements WatchMemory {
   }
 
   add(heapBytes: number): void {
-    if (this.#isReleased) return;
+    if (!this.#isReleased) this.#countWatches(Math.sign(heapBytes), heapBytes);
+  }
+
+  #countWatches(count: number, heapBytes: number): void {
+    this.#watches += count;
+    this.#budget.watches += count;
     this.#watchBytes += heapBytes;
     this.#account.watchBytes += heapBytes;
     this.grow(heapBytes, 0);
@@ -118,7 +127,7 @@ export class Charge implements WatchMemory {
   /** May be called more than once. */
   release(): void {
     if (this.#isReleased) return;
-    this.add(-this.#watchBytes);
+    this.#countWatches(-this.#watches, -this.#watchBytes);
     this.grow(-this.#heapBytes, -this.#nativeBytes);
     this.#isReleased = true;
     this.#budget.released(this.#account, this);
@@ -132,6 +141,9 @@ export interface Evictable {
 
 export class ClientBudget {
   readonly streamBytes: number;
+  /** The objects of all watches. Only `Charge` changes it. */
+  watches = 0;
+  #charges = 0;
   readonly #options: ClientBudgetOptions;
   readonly #gauge: MemoryGauge;
   /** By method and owner. A client that leaks one kind of call can thus still make the others. */
@@ -158,6 +170,7 @@ export class ClientBudget {
 
   /** Reports whether `owner` may add a call of `method`, or a connection if `method` is empty. */
   admits(owner: string, method: string): boolean {
+    if (this.#charges >= TABLE_LIMIT.entriesMax) return false;
     const held = this.#heldBy(owner, method);
     const free = this.#available - this.#share(this.#used);
     if (held < FREE_FACTOR * free) return true;
@@ -179,6 +192,7 @@ export class ClientBudget {
     accounts.set(owner, account);
     const charge = new Charge(this, account, holder);
     account.charges.add(charge);
+    this.#charges++;
     return charge;
   }
 
@@ -191,6 +205,7 @@ export class ClientBudget {
   /** Only `Charge` calls this. */
   released(account: Account, charge: Charge): void {
     account.charges.delete(charge);
+    this.#charges--;
     if (account.charges.size === 0) this.#accounts.get(account.method)?.delete(account.owner);
   }
 

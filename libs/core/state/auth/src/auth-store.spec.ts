@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, encodeBase64, encodeUtf8 } from '@conclave/base';
+import { EMPTY_BYTES, encodeBase64, encodeUtf8, LargeSet } from '@conclave/base';
 import {
   AuthRoleGrantPermissionRequest,
   AuthRoleRevokePermissionRequest,
@@ -53,7 +53,7 @@ function storeOf(...changes: readonly AuthChange[]): AuthStore {
 }
 
 function changed(users: string[], roles: string[], head = true) {
-  return { users: new Set(users), roles: new Set(roles), head };
+  return { users: new LargeSet(new Set(users)), roles: new LargeSet(new Set(roles)), head };
 }
 
 const ROOT_USER = [addUser('root'), grantRole('root', 'root')] as const;

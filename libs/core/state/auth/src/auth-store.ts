@@ -10,7 +10,14 @@
  * roles are sorted, and all of them except root exist. A role's permissions are sorted by key and
  * have distinct ranges.
  */
-import { EMPTY_BYTES, assertDefined, compareBytes, equalBytes } from '@conclave/base';
+import {
+  EMPTY_BYTES,
+  LargeMap,
+  LargeSet,
+  assertDefined,
+  compareBytes,
+  equalBytes,
+} from '@conclave/base';
 import { type Cache, STRING_BYTES, TYPED_ARRAY } from '@conclave/memory';
 import { keyRangeOf } from '@conclave/mvcc';
 import {
@@ -51,8 +58,8 @@ export interface AuthState {
 
 /** The changes since the last `takeChanges`. `head` covers `enabled` and the revision. */
 export interface AuthChanges {
-  readonly users: ReadonlySet<string>;
-  readonly roles: ReadonlySet<string>;
+  readonly users: Iterable<string>;
+  readonly roles: Iterable<string>;
   readonly head: boolean;
 }
 
@@ -88,10 +95,10 @@ export class AuthStore {
   readonly #roles = new RecordMap(roleBytes);
   readonly #permissionCache = new PermissionCache();
   /** By user, since `#loadedRevision`. Local and not stored, so not for use at apply time. */
-  readonly #passwordRevisions = new Map<string, number>();
+  readonly #passwordRevisions = new LargeMap<string, number>();
   #loadedRevision = FIRST_AUTH_REVISION;
-  #changedUsers = new Set<string>();
-  #changedRoles = new Set<string>();
+  #changedUsers = new LargeSet<string>();
+  #changedRoles = new LargeSet<string>();
   #headChanged = false;
 
   get enabled(): boolean {
@@ -274,8 +281,8 @@ export class AuthStore {
       roles: this.#changedRoles,
       head: this.#headChanged,
     };
-    this.#changedUsers = new Set();
-    this.#changedRoles = new Set();
+    this.#changedUsers = new LargeSet();
+    this.#changedRoles = new LargeSet();
     this.#headChanged = false;
     return changes;
   }

@@ -1,5 +1,7 @@
+import { LargeMap } from '@conclave/base';
+
 /** Users or roles by name, with the memory that they take. */
-export class RecordMap<Value> extends Map<string, Value> {
+export class RecordMap<Value extends object> extends LargeMap<string, Value> {
   heapBytes = 0;
   readonly #bytesOf: (value: Value) => number;
 
@@ -8,9 +10,9 @@ export class RecordMap<Value> extends Map<string, Value> {
     this.#bytesOf = bytesOf;
   }
 
-  override set(name: string, value: Value): this {
+  override set(name: string, value: Value): void {
     this.heapBytes += this.#bytesOf(value) - this.#bytesAt(name);
-    return super.set(name, value);
+    super.set(name, value);
   }
 
   override delete(name: string): boolean {

@@ -1,5 +1,5 @@
 /** The state of one lease. */
-import type { ByteString, HeapItem } from '@conclave/base';
+import { type ByteString, type HeapItem, LargeSet, hasRoom } from '@conclave/base';
 import { MAP_ENTRY_BYTES, STRING_BYTES } from '@conclave/memory';
 import type { LeaseView } from './types.js';
 
@@ -35,7 +35,7 @@ export class Lease implements HeapItem {
   /** True on the primary if a checkpoint was proposed since the last reset. */
   proposed = false;
   /** Most leases have at most one key, and a set would double their size. */
-  private attached: ByteString | Set<ByteString> | null = null;
+  private attached: ByteString | Set<ByteString> | LargeSet<ByteString> | null = null;
 
   constructor(id: bigint, ttl: number) {
     this.id = id;
@@ -66,8 +66,10 @@ export class Lease implements HeapItem {
 
   /** Returns false if the key was already attached. */
   attach(key: ByteString): boolean {
+    if (this.attached instanceof Set && !hasRoom(this.attached))
+      this.attached = new LargeSet(this.attached);
     const { attached, keyCount } = this;
-    if (attached instanceof Set) attached.add(key);
+    if (attached !== null && typeof attached !== 'string') attached.add(key);
     else this.attached = attached === null || attached === key ? key : new Set([attached, key]);
     return this.keyCount > keyCount;
   }
@@ -75,7 +77,7 @@ export class Lease implements HeapItem {
   /** Returns false if the key was not attached. */
   detach(key: ByteString): boolean {
     const { attached } = this;
-    if (attached instanceof Set) return attached.delete(key);
+    if (attached !== null && typeof attached !== 'string') return attached.delete(key);
     if (attached === key) this.attached = null;
     return attached === key;
   }

@@ -2,6 +2,7 @@ import {
   type ByteString,
   DeadlineHeap,
   type HeapItem,
+  LargeMap,
   assert,
   assertDefined,
   assertLe,
@@ -68,7 +69,7 @@ const NO_KEYS: readonly ByteString[] = Object.freeze([]);
 
 export class Lessor implements Leases {
   readonly #options: LessorOptions;
-  readonly #leases = new Map<bigint, Lease>();
+  readonly #leases = new LargeMap<bigint, Lease>();
   readonly #expiry = new LeaseExpiryQueue();
   readonly #checkpoints = new DeadlineHeap<HeapItem>();
   /** The checkpoint interval. 0 disables checkpoints. */

@@ -8,7 +8,7 @@
  *
  * Callers must treat histories as read-only, and must not retain them across changes.
  */
-import { type ByteString, type Revision, assert, assertLe } from '@conclave/base';
+import { type ByteString, LargeMap, type Revision, assert, assertLe } from '@conclave/base';
 import type { Footprint, Tally } from '@conclave/memory';
 import type { PackedVersion } from '../encoding/packed-version.js';
 import type { StoredVersion } from '../types.js';
@@ -461,7 +461,7 @@ function positionOf(history: KeyHistory, n: number): VersionPosition {
 // A sharded hash map from keys to their histories.
 //
 // A JavaScript Map rehashes all entries when it grows, which blocked for 150 ms at half a million
-// keys, and it throws above 2^24 entries. Shards grow independently. A key's shard depends on its
+// keys. Shards grow independently. A key's shard depends on its
 // length and last characters, where keys differ most. Keys with a common suffix are only slower.
 
 /** Must be a power of two. */
@@ -469,7 +469,7 @@ const SHARDS = 256;
 const SUFFIX_LENGTH = 4;
 
 class KeyMap {
-  readonly #shards = Array.from({ length: SHARDS }, () => new Map<ByteString, KeyHistory>());
+  readonly #shards = Array.from({ length: SHARDS }, () => new LargeMap<ByteString, KeyHistory>());
   #size = 0;
 
   get size(): number {
@@ -500,12 +500,12 @@ class KeyMap {
     this.#size = 0;
   }
 
-  #shard(key: ByteString): Map<ByteString, KeyHistory> {
+  #shard(key: ByteString): LargeMap<ByteString, KeyHistory> {
     const { length } = key;
     let hash = length;
     for (let i = length > SUFFIX_LENGTH ? length - SUFFIX_LENGTH : 0; i < length; i++) {
       hash = Math.imul(hash, 31) + key.charCodeAt(i);
     }
-    return this.#shards[hash & (SHARDS - 1)] as Map<ByteString, KeyHistory>;
+    return this.#shards[hash & (SHARDS - 1)] as LargeMap<ByteString, KeyHistory>;
   }
 }

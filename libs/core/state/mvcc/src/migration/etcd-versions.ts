@@ -10,6 +10,7 @@ import {
   type ByteString,
   type EngineRow,
   NUMBER_MAX,
+  LargeMap,
   type Revision,
   assertLe,
 } from '@conclave/base';
@@ -37,7 +38,7 @@ export class EtcdVersionConverter {
   readonly #leases: ReadonlySet<bigint>;
   readonly #packedBytes: number;
   /** Keys whose latest version so far refers to a missing lease. */
-  readonly #orphanedKeys = new Map<ByteString, bigint>();
+  readonly #orphanedKeys = new LargeMap<ByteString, bigint>();
   readonly #packer = new VersionPacker();
   #rows: EngineRow[] = [];
   #main: Revision = 0;

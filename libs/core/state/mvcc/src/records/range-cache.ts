@@ -11,7 +11,7 @@
  *
  * Invariant: the table contains exactly the records in the segments.
  */
-import { CompressedValue, type Revision, type StoredValue, assert } from '@conclave/base';
+import { CompressedValue, type Revision, type StoredValue, assert, hasRoom } from '@conclave/base';
 import { type RecordId, recordId } from './caches.js';
 
 const SEGMENT_BYTES = 256 * 1024;
@@ -81,6 +81,7 @@ export class RangeCache {
     if (stored.length >= RECORD_BYTES_MAX) return record;
     const id = recordId(main, sub);
     const table = this.#tableOf(id);
+    if (!hasRoom(table)) return record;
     if (!this.#reserve(HEADER_BYTES + stored.length, record.length) || table.has(id)) return record;
     const segment = this.#segments[this.#last] as RangeSegment;
     const { bytes, headers, used: at } = segment;
