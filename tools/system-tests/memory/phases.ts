@@ -169,6 +169,15 @@ function listRequest(i: number, random: Random): Partial<RangeRequest> {
   return { ...under('list'), limit: LISTED_KEYS - i, ...(random.chance(0.05) && sorted) };
 }
 
+/** The lists of all clients share the CPU and may all time out, so a few that can finish go first. */
+const lists = (list: Request): Phase => ({
+  store: storeList,
+  async run(load) {
+    await burst({ ...load, clients: load.clients.slice(0, 16) }, 1, list);
+    await burst(load, 1, list);
+  },
+});
+
 /** The values add up to more than the memory limit. */
 const valuesPerClient = (mib: number): number => mib / 16;
 export const CLIENTS = 300;
@@ -200,25 +209,16 @@ const READS: Record<string, Phase> = {
       );
     },
   },
-  'lists-grpc': {
-    store: storeList,
-    ...bursts(1, (client, i, { random }) => {
-      if (i % 20 === 0) return client.websocket(KvService.range, listRequest(i, random));
-      return client.download(
-        KvService.range,
-        listRequest(i, random),
-        i % 4 === 1 ? 'slow' : 'fast',
-      );
-    }),
-  },
-  'lists-http': {
-    store: storeList,
-    ...bursts(1, (client, i, { random }) =>
-      i % 2 === 0
-        ? client.http('POST', '/v3/kv/range', toJson(listRequest(i, random)))
-        : client.http('GET', '/api/list?prefix=list/'),
-    ),
-  },
+  'lists-grpc': lists((client, i, { random }) => {
+    const request = listRequest(i, random);
+    if (i % 20 === 0) return client.websocket(KvService.range, request);
+    return client.download(KvService.range, request, i % 4 === 1 ? 'slow' : 'fast');
+  }),
+  'lists-http': lists((client, i, { random }) =>
+    i % 2 === 0
+      ? client.http('POST', '/v3/kv/range', toJson(listRequest(i, random)))
+      : client.http('GET', '/api/list?prefix=list/'),
+  ),
   'lists-v2': bursts(1, (client) => client.http('GET', '/v2/keys/mix?recursive=true')),
   gets: gets((client, key, i) =>
     i % 30 === 1
