@@ -1,7 +1,9 @@
 /** Members and a gateway in containers with a memory limit and no swap. The engine must be local. */
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
 import { times } from '../../../apps/e2e/src/testing/extreme/shape-data.js';
 import { httpGet, until } from '../../../apps/e2e/src/testing/process.js';
 import { SHIPPED_NODE } from '../../ci/node-versions.js';
@@ -16,7 +18,6 @@ export interface Configuration {
   readonly members: number;
 }
 
-const SAMPLE_MS = 10;
 /** Detects a hang. A start or a command can process millions of versions. */
 const SLOW_STEP_MS = 300_000;
 const LISTEN = '--listen-client-urls=http://0.0.0.0:2379';
@@ -49,7 +50,7 @@ export class Server {
   /** Resolves with the exit code. */
   exited = Promise.resolve('');
   #pid = 0;
-  #peakKib = 0;
+  readonly #peakKib = new Int32Array(new SharedArrayBuffer(4));
 
   constructor(
     readonly name: string,
@@ -69,6 +70,8 @@ export class Server {
     const found = await docker('inspect', '-f', `{{.State.Pid}} ${addresses.join(' ')}`, this.id);
     const [pid, url = '', bystanderUrl = ''] = found.split(' ');
     [this.#pid, this.url, this.bystanderUrl] = [Number(pid), url, bystanderUrl];
+    const workerData = { pid, peakKib: this.#peakKib };
+    new Worker(join(__dirname, 'peak-sampler.cjs'), { workerData }).unref();
   }
 
   /** Unlike `/health`, `/readyz` succeeds during the NOSPACE alarm. */
@@ -84,31 +87,15 @@ export class Server {
     await docker('update', ...limitFlags(mib), this.id);
   }
 
-  /**
-   * Samples anonymous memory, and returns whether the process exists. The container's own peak is of no
-   * use, because the page cache fills any limit.
-   */
-  sample(): boolean {
-    try {
-      const found = /^RssAnon:\s*(\d+)/m.exec(readFileSync(`/proc/${this.#pid}/status`, 'utf8'));
-      this.#peakKib = Math.max(this.#peakKib, Number(found?.[1] ?? 0));
-      return found !== null;
-    } catch {
-      return false;
-    }
-  }
-
   /** Returns the peak since the previous call. */
   takePeakMib(): number {
-    const mib = Math.round(this.#peakKib / 1024);
-    this.#peakKib = 0;
-    return mib;
+    return Math.round(Atomics.exchange(this.#peakKib, 0, 0) / 1024);
   }
 
   /** Describes the exit, or returns null if the server is running. */
   async exitReport(): Promise<string | null> {
-    // Clients notice an exit before the engine does.
-    if (this.sample()) return null;
+    // Clients notice an exit before the engine does. A process that is exiting has no command line.
+    if (await readFile(`/proc/${this.#pid}/cmdline`, 'utf8').catch(() => '')) return null;
     const code = await this.exited;
     if (code === '137') return `${this.name} was killed`;
     const output = await run('sh', ['-c', `docker logs --tail 40 ${this.id} 2>&1`]);
@@ -119,7 +106,6 @@ export class Server {
 export class Containers {
   readonly servers: Server[] = [];
   readonly #networks: string[] = [];
-  readonly #sampler = setInterval(() => this.servers.forEach((one) => one.sample()), SAMPLE_MS);
 
   /** `programs` is a folder with `dist` and `node_modules`. */
   constructor(
@@ -188,7 +174,6 @@ export class Containers {
   /** It is synchronous, so that it also works when the process exits. */
   readonly remove = (): void => {
     process.off('exit', this.remove);
-    clearInterval(this.#sampler);
     for (const { id } of this.servers) execFileSync('docker', ['rm', '--force', '--volumes', id]);
     for (const network of this.#networks) execFileSync('docker', ['network', 'rm', network]);
   };
