@@ -64,6 +64,8 @@ async function withDeadline(exchange: (signal: AbortSignal) => Promise<void>): P
   });
 }
 
+const ignore = (): void => undefined;
+
 const encode = <Q>({ request }: MethodDescriptor<Q, unknown>, fields: Partial<Q>): Uint8Array =>
   request.encode(request.create(fields));
 
@@ -107,8 +109,9 @@ export class LoadClient {
     const headers = isForm ? { 'content-type': 'application/x-www-form-urlencoded' } : {};
     return withDeadline(async (signal) => {
       const sent = request(this.url + path, { method, headers, signal, agent: this.#agent });
-      // An error after the response has begun also ends the response.
-      sent.on('error', () => undefined).end(body);
+      // A refusal can arrive before the body has been sent, and the rest of it can then fail.
+      sent.on('socket', (socket) => socket.off('error', ignore).on('error', ignore));
+      sent.on('error', ignore).end(body);
       const [response] = (await once(sent, 'response')) as [IncomingMessage];
       const { statusCode = 0 } = response;
       if (statusCode >= 300) throw new Error(`HTTP ${statusCode}: ${await text(response)}`);
@@ -123,10 +126,7 @@ export class LoadClient {
     speed: 'fast' | 'slow',
   ): Promise<void> {
     const settings = { initialWindowSize: speed === 'slow' ? SLOW_WINDOW_BYTES : WINDOW_BYTES };
-    const session = (this.#session ??= connect(this.url, { settings }).on(
-      'error',
-      () => undefined,
-    ));
+    const session = (this.#session ??= connect(this.url, { settings }).on('error', ignore));
     const frame = Buffer.concat([Buffer.alloc(5), encode(method, fields)]);
     frame.writeUInt32BE(frame.length - 5, 1);
     const headers = { ':method': 'POST', ':path': method.path, 'content-type': 'application/grpc' };
