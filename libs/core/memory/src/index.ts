@@ -13,7 +13,7 @@ export {
   memoryShare,
   residentBytes,
 } from './footprint.js';
-export { MemoryLedger } from './ledger.js';
+export { BACKSTOP_SHARE, MemoryLedger } from './ledger.js';
 export {
   type MemoryHost,
   type MemoryPlan,

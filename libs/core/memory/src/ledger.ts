@@ -4,7 +4,7 @@
  * Every refusal follows from counts and fixed sizes, so it does not depend on garbage. The measured usage is
  * only a backstop, which shrinks the caches and delays large requests.
  */
-import type { Probe, Scheduler } from '@conclave/base';
+import { type Probe, type Scheduler, announceAllocation, announcePart } from '@conclave/base';
 import { Caches } from './caches.js';
 import { ClientBudget } from './client-budget.js';
 import { type Footprint, type MemoryCapacity, memoryShare, residentBytes } from './footprint.js';
@@ -12,12 +12,14 @@ import type { MemoryHost, MemoryPlan } from './plan.js';
 import { RequestBudget, type RequestRoom } from './request-budget.js';
 
 /** The backstop acts above this part of the limit. The kernel needs the rest for sockets and files. */
-const BACKSTOP_SHARE = 7 / 8;
+export const BACKSTOP_SHARE = 7 / 8;
 /** Below this part of the limit, the process is measured only once in `MEASURE_MS`. */
 const WATCHED_SHARE = 1 / 2;
 const MEASURE_MS = 1_000;
 /** The ledger is also updated whenever requests have reserved this part of the limit. */
 const UPDATE_SHARE = 1 / 64;
+/** What the server is assumed to allocate until the next poll. */
+const POLL_BYTES = 2 ** 20;
 const PLAN_MS = 10_000;
 /** Caches take this part of what requests and responses leave free, so that new ones find room at once. */
 const CACHED_SHARE = 1 / 2;
@@ -114,6 +116,7 @@ export class MemoryLedger implements RequestRoom {
   }
 
   reserved(bytes: number): void {
+    announcePart(bytes);
     this.#unmeasuredBytes += bytes;
     if (this.#unmeasuredBytes < UPDATE_SHARE * this.#plan.limitBytes) return;
     this.#measure();
@@ -132,6 +135,8 @@ export class MemoryLedger implements RequestRoom {
     if (nowMs - this.#plannedMs >= PLAN_MS) this.refreshPlan();
     const isWatched = this.#usedBytes > WATCHED_SHARE * this.#plan.limitBytes;
     if (isWatched || nowMs - this.#measuredMs >= MEASURE_MS) this.#measure();
+    // Garbage and freed memory are returned only before an allocation.
+    if (this.spareBytes < 0) announceAllocation(POLL_BYTES);
     this.clients.poll(nowMs);
     this.#distribute();
     this.requests.poll(nowMs);

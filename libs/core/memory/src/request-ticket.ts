@@ -1,13 +1,5 @@
 /** The memory that one connection and one call take from the `RequestBudget`. */
-import {
-  ETCD_DEFAULTS,
-  type RequestAccount,
-  type RequestTicket,
-  SMALL_REQUEST_BYTES,
-  Status,
-  type StatusCode,
-  type TicketHolder,
-} from '@conclave/base';
+import { ETCD_DEFAULTS, type RequestAccount, type RequestTicket, SMALL_REQUEST_BYTES, Status, type StatusCode, type TicketHolder, announcePart } from '@conclave/base';
 import { EtcdError, KvService, METHOD_ROWS_BY_PATH, overloadStatus } from '@conclave/wire';
 import { RESPONSE_NOT_SENT } from './response-budget.js';
 
@@ -78,6 +70,7 @@ export class Account implements RequestAccount {
   }
 
   count(bytes: number): void {
+    if (bytes > 0) announcePart(bytes);
     this.#bytes += bytes;
     this.book.count(bytes);
   }

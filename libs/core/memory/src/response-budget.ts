@@ -7,7 +7,7 @@
  *
  * While responses are waiting, those whose readers have stalled are evicted.
  */
-import type { Probe, Scheduler } from '@conclave/base';
+import { type Probe, type Scheduler, announcePart } from '@conclave/base';
 
 /** UNAVAILABLE: the response was rejected or evicted because the budget was exhausted. */
 export const RESPONSE_MEMORY_EXHAUSTED =
@@ -114,6 +114,7 @@ export class ResponseBudget {
   consumed(holder: BudgetHolder, bytes: number): void {
     const reservation = this.#granted.get(holder);
     if (reservation === undefined) return;
+    announcePart(bytes);
     reservation.consumedBytes += bytes;
     if (reservation.consumedBytes < PROGRESS_BYTES) return;
     reservation.consumedBytes = 0;

@@ -7,6 +7,7 @@ function newCollector(oldSpace = 20): (live: number, garbage: number, size: numb
   const state = { live: 0, garbage: 0, isCollected: false };
   const collector = new EarlyCollector(256 * MIB, {
     residentBytes: () => (state.live + (state.isCollected ? 0 : state.garbage)) * MIB,
+    anonymousBytes: () => 0,
     oldSpaceBytes: () => oldSpace * MIB,
     collect() {
       state.isCollected = true;
@@ -54,6 +55,7 @@ describe('EarlyCollector', () => {
     const trim = jest.fn();
     new EarlyCollector(limit * MIB, {
       residentBytes: () => 0.9 * limit * MIB,
+      anonymousBytes: () => 0,
       oldSpaceBytes: () => 0,
       collect: () => freed * MIB,
       trim,
@@ -70,6 +72,7 @@ describe('EarlyCollector', () => {
     let mib = 250;
     const memory = {
       residentBytes: () => mib * MIB,
+      anonymousBytes: () => (mib - 64) * MIB,
       oldSpaceBytes: () => 0,
       collect: () => 0,
       trim,
@@ -82,12 +85,14 @@ describe('EarlyCollector', () => {
   });
 
   it.each([
-    [280, 0],
-    [290, 1],
-  ])('at %i MiB of 256, a large heap is collected %i times', (resident, collections) => {
+    [220, 0],
+    [226, 1],
+  ])('at %i MiB of 256, a large heap is collected %i times', (anonymous, collections) => {
     const collect = jest.fn(() => 0);
     const memory = {
-      residentBytes: () => resident * MIB,
+      // In a container, the kernel has reclaimed the program's files.
+      residentBytes: () => (anonymous + 5) * MIB,
+      anonymousBytes: () => anonymous * MIB,
       oldSpaceBytes: () => 100 * MIB,
       collect,
       trim() {},

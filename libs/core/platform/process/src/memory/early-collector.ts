@@ -1,7 +1,9 @@
 /** Collects garbage before a large allocation if the process is close to its memory limit. */
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { BACKSTOP_SHARE } from '@conclave/memory';
 import { loadBlockingTrim } from './glibc.js';
+import { anonymousBytes } from './memory-host.js';
 
 /** Shares of the limit: the size from which to collect, and the growth between two collections. */
 const THRESHOLD_SHARE = 3 / 4;
@@ -11,8 +13,6 @@ const TIGHT_SHARE = 7 / 8;
 const TIGHT_GROWTH_SHARE = 1 / 64;
 /** The resident size includes about this much of the program's files, which the kernel can reclaim. */
 const FILE_BYTES = 64 * 2 ** 20;
-/** This far above the hard limit, little is left even without the files, so each collection also trims. */
-const CRITICAL_BYTES = FILE_BYTES / 2;
 /** A forced collection is not incremental. With more small objects, it happens only to avoid being killed. */
 const OLD_SPACE_BYTES_MAX = 64 * 2 ** 20;
 /** In a larger process, a trim could delay heartbeats too, so it happens only to avoid being killed. */
@@ -20,6 +20,8 @@ const TRIMMED_BYTES_MAX = 512 * 2 ** 20;
 
 export interface ProcessMemory {
   residentBytes(): number;
+  /** The part that the kernel cannot reclaim. It takes longer to read. */
+  anonymousBytes(): number;
   oldSpaceBytes(): number;
   /** Returns the size of the buffers that it has freed. */
   collect(): number;
@@ -60,7 +62,7 @@ export class EarlyCollector {
     const growthShare = isTight ? TIGHT_GROWTH_SHARE : GROWTH_SHARE;
     const hasGrown = residentBytes + bytes - this.#lowestBytes >= growthShare * this.#limitBytes;
     if (spareBytes >= 0 || !hasGrown) return spareBytes;
-    const isCritical = residentBytes + bytes > this.#hardLimitBytes + CRITICAL_BYTES;
+    const isCritical = memory.anonymousBytes() + bytes > BACKSTOP_SHARE * this.#hardLimitBytes;
     if (isCritical || memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
       // A process grows again after a trim, so trimming every time would cause continual collections.
       const hasFreedMuch = memory.collect() >= GROWTH_SHARE * this.#limitBytes;
@@ -84,6 +86,7 @@ export function processMemory(): ProcessMemory {
         return 0;
       }
     },
+    anonymousBytes: () => anonymousBytes('self'),
     oldSpaceBytes: () =>
       getHeapSpaceStatistics().find((one) => one.space_name === 'old_space')?.space_used_size ?? 0,
     collect() {
