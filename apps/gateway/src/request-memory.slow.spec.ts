@@ -33,7 +33,7 @@ beforeEach(async () => {
       },
     },
     state: () => ({ heapBytes: 0, nativeBytes: 0 }),
-    responseBytes: () => 0,
+    responses: { bytes: 0, allow() {} },
     requestCopies: 4,
     streamBytes: 0,
   });

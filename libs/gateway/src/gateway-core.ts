@@ -40,7 +40,7 @@ export class GatewayCore {
       scheduler: ports.scheduler,
       probe: ports.probe,
       state: () => NO_STATE,
-      responseBytes: () => this.router.responseBytes,
+      responses: this.router.responses,
       requestCopies: REQUEST_COPIES,
       streamBytes: STREAM_BYTES,
     });

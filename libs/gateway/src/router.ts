@@ -25,7 +25,7 @@ import {
   TimerWheel,
   URGENT,
 } from '@conclave/base';
-import type { Cache } from '@conclave/memory';
+import type { Cache, ResponseBudget } from '@conclave/memory';
 import { EtcdError, type MethodRule, MethodRules } from '@conclave/wire';
 import { type CallRejection, OVERLOADED, type RouterContext } from './context.js';
 import { MetadataInterner, forwardedMetadata, wantsLeader } from './calls/metadata.js';
@@ -120,9 +120,8 @@ export class Router implements CallHandler {
     return [...this.#context.cache.caches, this.#sharing];
   }
 
-  /** The memory that large responses have reserved. */
-  get responseBytes(): number {
-    return this.#context.responses.bytes;
+  get responses(): ResponseBudget {
+    return this.#context.responses;
   }
 
   /** The writes and removals of lock keys that are in flight. */

@@ -13,11 +13,12 @@ export {
   memoryShare,
   residentBytes,
 } from './footprint.js';
-export { BACKSTOP_SHARE, MemoryLedger } from './ledger.js';
+export { MemoryLedger } from './ledger.js';
 export {
   type MemoryHost,
   type MemoryPlan,
   STATE_SHARE_MAX,
+  backstopBytes,
   fixedMemory,
   gatewayPlan,
   memberPlan,

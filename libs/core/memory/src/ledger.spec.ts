@@ -3,7 +3,7 @@ import { testSeed } from '@conclave/testkit';
 import { EtcdError } from '@conclave/wire';
 import { MemoryLedger } from './ledger.js';
 import { fixedMemory, gatewayPlan, memberPlan } from './plan.js';
-import { RESPONSE_NOT_SENT } from './response-budget.js';
+import { RESPONSE_NOT_SENT, ResponseBudget } from './response-budget.js';
 
 const KIB = 1024;
 const MIB = KIB * KIB;
@@ -21,12 +21,17 @@ interface Call {
 /** 64 MiB of 128 MiB are usable, so six requests of 1 MiB are admitted. */
 class Server {
   stateBytes = 0;
-  responseBytes = 0;
   usedBytes = 0;
   nowMs = 0;
   readonly warnings: unknown[] = [];
   readonly cache = { bytes: 0, plannedBytes: 16 * MIB, resize: (max: number) => this.#fill(max) };
   readonly #tasks: (() => void)[] = [];
+  readonly #scheduler = { yieldTo: (task: () => void) => void this.#tasks.push(task) };
+  readonly responses = new ResponseBudget(
+    { bytesMax: 16 * MIB, waitingMax: 8 },
+    this.#scheduler,
+    NO_PROBE,
+  );
   readonly ledger = new MemoryLedger({
     host: {
       plan: () => ({
@@ -36,10 +41,10 @@ class Server {
       }),
       usedBytes: () => this.usedBytes,
     },
-    scheduler: { yieldTo: (task) => void this.#tasks.push(task) },
+    scheduler: this.#scheduler,
     probe: { ...NO_PROBE, log: (_level, _text, fields) => void this.warnings.push(fields) },
     state: () => ({ heapBytes: 0, nativeBytes: this.stateBytes }),
-    responseBytes: () => this.responseBytes,
+    responses: this.responses,
     requestCopies: 4,
     streamBytes: 0,
   });
@@ -82,6 +87,8 @@ class Server {
   }
 }
 
+const reader = () => ({ hasUnreadBytes: false, admitted: jest.fn(), evicted() {} });
+
 function tally(calls: readonly Call[]): Record<string, number> {
   const counts: Record<string, number> = {};
   for (const { state } of calls) counts[state] = (counts[state] ?? 0) + 1;
@@ -91,8 +98,8 @@ function tally(calls: readonly Call[]): Record<string, number> {
 describe('large requests', () => {
   test('wait in order of arrival, and are refused only if the unread parts do not fit either', () => {
     const server = new Server();
-    const calls = server.many(600, MIB);
-    expect(tally(calls)).toEqual({ admitted: 6, waiting: 512, [TOO_MANY]: 82 });
+    const calls = server.many(300, MIB);
+    expect(tally(calls)).toEqual({ admitted: 6, waiting: 256, [TOO_MANY]: 38 });
     expect(server.send(100).state).toBe('admitted');
     calls[2]?.ticket.release();
     server.run();
@@ -102,7 +109,7 @@ describe('large requests', () => {
   test('get less as the state, the clients and the responses take more', () => {
     const server = new Server();
     server.stateBytes = 16 * MIB;
-    server.responseBytes = 8 * MIB;
+    server.responses.reserve(reader(), 4 * MIB);
     server.ledger.clients.charge('host', '', { evict() {} }).grow(0, 8 * MIB);
     server.pass(100);
     expect(tally(server.many(10, MIB))).toEqual({ admitted: 3, waiting: 7 });
@@ -150,6 +157,17 @@ describe('large requests', () => {
     expect(tally(stalled)).toEqual({ [TOO_MANY]: 5 });
   });
 
+  test('no request waits for more than 30 seconds', () => {
+    const server = new Server();
+    const calls = server.many(8, MIB);
+    for (let second = 1; second <= 31; second++) {
+      expect(tally(calls)).toEqual({ admitted: 6, waiting: 2 });
+      for (const { ticket } of calls.slice(0, 6)) ticket.admits(second * 16 * KIB, MIB);
+      server.pass(second === 1 ? 100 : 1_000);
+    }
+    expect(tally(calls)).toEqual({ admitted: 6, [TOO_MANY]: 2 });
+  });
+
   test('calls that wait for other clients do not block the queue, and are not ended', () => {
     const server = new Server();
     const locks = server.many(6, MIB);
@@ -181,7 +199,7 @@ describe('small requests', () => {
     const slow = server.ledger.requests.account();
     const gets = server.many(2_000, 10, slow, RANGE);
     const [write, tinyWrite] = server.many(2, 10, slow) as [Call, Call];
-    for (const { ticket } of gets) ticket.responds(60 * KIB);
+    for (const { ticket } of gets) ticket.responds(30 * KIB);
     expect(tally(gets)).toEqual({ admitted: 948, [TOO_MANY]: 1_052 });
     expect(server.ledger.requests.bytes).toBeLessThan(64 * MIB);
     server.ledger.setAside(8 * MIB);
@@ -195,9 +213,17 @@ describe('small requests', () => {
 
   test('a full link still carries tiny requests', () => {
     const link = new Server().ledger.requests.account();
-    while (link.hold(10 * KIB));
-    expect(link.hold(100)).toBe(true);
+    while (link.admits(10 * KIB)) link.hold(10 * KIB);
+    expect(link.admits(100)).toBe(true);
   });
+});
+
+test('a scan reads fewer rows at once if little is free', () => {
+  const server = new Server();
+  expect([server.ledger.scanRows(KIB), server.ledger.scanRows(MIB)]).toEqual([16 * KIB, 16]);
+  server.stateBytes = 60 * MIB;
+  server.pass(100);
+  expect(server.ledger.scanRows(MIB)).toBe(8);
 });
 
 describe('caches and the backstop', () => {
@@ -218,16 +244,21 @@ describe('caches and the backstop', () => {
   test('a high measured usage empties the caches and delays large requests, but refuses nothing', () => {
     const server = new Server();
     server.pass(100);
-    server.usedBytes = 120 * MIB;
+    server.usedBytes = 112 * MIB;
     server.pass(1_500);
     expect(server.cache.bytes).toBe(0);
     const calls = server.many(6, MIB);
     expect(tally(calls)).toEqual({ admitted: 1, waiting: 5 });
     expect(tally(server.many(500, 10 * KIB))).toEqual({ admitted: 500 });
+    const readers = [reader(), reader()];
+    const outcomes = readers.map((one) => server.responses.reserve(one, 3 * MIB));
+    expect(outcomes).toEqual(['granted', 'queued']);
     expect(server.ledger.stateShare()).toBe(0);
-    server.usedBytes = 60 * MIB;
+    server.usedBytes = 52 * MIB;
     server.pass(100);
-    expect(tally(calls)).toEqual({ admitted: 6 });
+    server.run();
+    expect(readers[1]?.admitted).toHaveBeenCalled();
+    expect(tally(calls)).toEqual({ admitted: 5, waiting: 1 });
   });
 });
 

@@ -2,17 +2,16 @@
  * The one account of a server's memory. The README describes the design.
  *
  * Every refusal follows from counts and fixed sizes, so it does not depend on garbage. The measured usage is
- * only a backstop, which shrinks the caches and delays large requests.
+ * only a backstop, which shrinks the caches and delays large requests and responses.
  */
 import { type Probe, type Scheduler, announceAllocation, announcePart } from '@conclave/base';
 import { Caches } from './caches.js';
 import { ClientBudget } from './client-budget.js';
 import { type Footprint, type MemoryCapacity, memoryShare, residentBytes } from './footprint.js';
-import type { MemoryHost, MemoryPlan } from './plan.js';
-import { RequestBudget, type RequestRoom } from './request-budget.js';
+import { type MemoryHost, type MemoryPlan, backstopBytes } from './plan.js';
+import { BACKSTOP_BYTES_MIN, RequestBudget, type RequestRoom } from './request-budget.js';
+import { RESPONSE_COPIES, type ResponseBudget } from './response-budget.js';
 
-/** The backstop acts above this part of the limit. The kernel needs the rest for sockets and files. */
-export const BACKSTOP_SHARE = 7 / 8;
 /** Below this part of the limit, the process is measured only once in `MEASURE_MS`. */
 const WATCHED_SHARE = 1 / 2;
 const MEASURE_MS = 1_000;
@@ -25,6 +24,9 @@ const PLAN_MS = 10_000;
 const CACHED_SHARE = 1 / 2;
 /** A member whose data exceeds its limit must still accept the requests that empty it. */
 const ROOM_BYTES_MIN = 8 * 2 ** 20;
+/** Several scans can run at once, each with rows that it has read ahead. */
+const SCANNED_SHARE = 1 / 4;
+const SCAN_ROWS_MIN = 8;
 const WARNING_MS = 60_000;
 
 export interface LedgerPorts {
@@ -33,8 +35,7 @@ export interface LedgerPorts {
   readonly probe: Probe;
   /** The replicated state, which a gateway lacks. */
   readonly state: () => Footprint;
-  /** What the server's `ResponseBudget` has granted. */
-  readonly responseBytes: () => number;
+  readonly responses: Pick<ResponseBudget, 'bytes' | 'allow'>;
   /** How many copies of a request exist at the same time. */
   readonly requestCopies: number;
   /** See `ClientBudgetOptions`. */
@@ -104,6 +105,11 @@ export class MemoryLedger implements RequestRoom {
     return false;
   }
 
+  /** Returns how many rows of at most this size a scan may read before it knows their sizes. */
+  scanRows(rowBytesMax: number): number {
+    return Math.max(SCAN_ROWS_MIN, Math.floor((SCANNED_SHARE * this.roomBytes) / rowBytesMax));
+  }
+
   /** Takes memory for work that cannot wait, and returns a function that releases it. */
   setAside(bytes: number): () => void {
     this.requests.count(bytes);
@@ -112,7 +118,7 @@ export class MemoryLedger implements RequestRoom {
   }
 
   get spareBytes(): number {
-    return BACKSTOP_SHARE * this.#plan.limitBytes - this.#usedBytes;
+    return backstopBytes(this.#plan.limitBytes) - this.#usedBytes;
   }
 
   reserved(bytes: number): void {
@@ -150,7 +156,9 @@ export class MemoryLedger implements RequestRoom {
 
   #distribute(): void {
     const { caches, requests } = this;
-    const leftBytes = this.free.totalBytes - this.#ports.responseBytes();
+    const { responses } = this.#ports;
+    responses.allow(Math.max(BACKSTOP_BYTES_MIN, this.spareBytes));
+    const leftBytes = this.free.totalBytes - RESPONSE_COPIES * responses.bytes;
     this.roomBytes = Math.max(ROOM_BYTES_MIN, leftBytes);
     const countedBytes = CACHED_SHARE * (leftBytes - requests.bytes);
     caches.fitInto(Math.min(countedBytes, caches.bytes + this.spareBytes));

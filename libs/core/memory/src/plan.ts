@@ -1,5 +1,6 @@
 /** Derives what the ledger may hand out from the limits that really end a server's process. */
 import { type MemoryCapacity, UNLIMITED_MEMORY } from './footprint.js';
+import { RESPONSE_COPIES } from './response-budget.js';
 import { type MemberBudget, type MemoryLimit, gatewayBudget, memberBudget } from './sizes.js';
 
 /** Each part includes the next. */
@@ -76,8 +77,6 @@ function fixedBytes(budget: MemberBudget): number {
 
 /** Measured: 22 MiB when idle, and the rest for small buffers that await a collection. */
 const GATEWAY_RUNTIME_BYTES = 36 * MIB;
-/** Large responses leave about as much garbage as they hold. */
-const RESPONSE_COPIES = 2;
 
 export function gatewayPlan(limits: MemoryCapacity): MemoryPlan {
   const { totalBytes } = limits;
@@ -106,4 +105,12 @@ function planOf(
     lasting: { heapBytes, totalBytes: lastingBytes },
     state: { heapBytes, totalBytes: stateBytes },
   };
+}
+
+/**
+ * Returns the measured usage above which a process is in danger. The kernel needs the rest for sockets,
+ * dirty pages and the program's code, without which the process stalls before it is killed.
+ */
+export function backstopBytes(limitBytes: number): number {
+  return limitBytes - Math.min((3 / 16) * limitBytes, 128 * MIB);
 }

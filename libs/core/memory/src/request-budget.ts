@@ -16,7 +16,7 @@ const MIB = 2 ** 20;
 const RESERVED_SHARE = 3 / 8;
 const LARGE_SHARE = 7 / 8;
 /** The backstop admits this much, so that a disk's latency is still shared by several writes. */
-const RESERVED_BYTES_MIN = 2 * MIB;
+export const BACKSTOP_BYTES_MIN = 2 * MIB;
 const PLENTIFUL_BYTES = 1_024 * MIB;
 /** A longer gap between polls means that this process stalled, not the senders. */
 const POLL_MS_MAX = 500;
@@ -113,9 +113,8 @@ export class RequestBudget implements RequestMemory, TicketBook {
   poll(nowMs: number): void {
     const elapsedMs = Math.min(nowMs - (this.#polledMs ?? nowMs), POLL_MS_MAX);
     this.#polledMs = nowMs;
-    for (const ticket of this.#admitted.keys()) {
+    for (const ticket of [...this.#admitted.keys(), ...this.#waiting])
       ticket.age(elapsedMs, this.#waiting.size > 0);
-    }
     this.#admitWaiting();
     const { probe } = this.#ports;
     probe.gauge('conclave_request_memory_bytes', this.bytes);
@@ -126,7 +125,7 @@ export class RequestBudget implements RequestMemory, TicketBook {
   #mayAdmit({ wantedBytes }: Ticket): boolean {
     if (this.#admitted.size === 0) return true;
     const { roomBytes, spareBytes } = this.#room;
-    const bytesMax = Math.min(RESERVED_SHARE * roomBytes, Math.max(RESERVED_BYTES_MIN, spareBytes));
+    const bytesMax = Math.min(RESERVED_SHARE * roomBytes, Math.max(BACKSTOP_BYTES_MIN, spareBytes));
     return this.#reservedBytes + wantedBytes <= bytesMax;
   }
 

@@ -1,7 +1,16 @@
 /** The memory that one connection and one call take from the `RequestBudget`. */
-import { ETCD_DEFAULTS, type RequestAccount, type RequestTicket, SMALL_REQUEST_BYTES, Status, type StatusCode, type TicketHolder, announcePart } from '@conclave/base';
+import {
+  ETCD_DEFAULTS,
+  type RequestAccount,
+  type RequestTicket,
+  SMALL_REQUEST_BYTES,
+  Status,
+  type StatusCode,
+  type TicketHolder,
+  announcePart,
+} from '@conclave/base';
 import { EtcdError, KvService, METHOD_ROWS_BY_PATH, overloadStatus } from '@conclave/wire';
-import { RESPONSE_NOT_SENT } from './response-budget.js';
+import { RESPONSE_COPIES, RESPONSE_NOT_SENT } from './response-budget.js';
 
 const KIB = 1024;
 /** The objects of a unary call that is queued or in progress. */
@@ -16,9 +25,13 @@ const FREE_FACTOR = 8;
 const TINY_BYTES = KIB;
 /** A waiting client may have sent this much, which is the least credit of any protocol. */
 const UNASKED_BYTES = 64 * KIB;
+/** Those bytes are in a buffer that grows by doubling, or in views that retain larger ones. */
+const UNASKED_COPIES = 2;
 /** A sender has stalled if it sent less than `PROGRESS_BYTES` in this time. */
 const STALLED_MS = 5_000;
 const PROGRESS_BYTES = 16 * KIB;
+/** A paused HTTP connection does not show that its client has left. */
+const WAIT_MS = 30_000;
 /** A request that takes longer waits for other clients, as `Lock` does, and `ClientBudget` counts it. */
 const RESERVATION_MS = 10_000;
 
@@ -52,11 +65,14 @@ export class Account implements RequestAccount {
   }
 
   /** A link also carries renewals and the server's own calls, and the gateway limits their number. */
-  hold(length: number): boolean {
+  admits(length: number): boolean {
     const isAdmitted = length <= TINY_BYTES || this.mayGrow(0);
-    if (isAdmitted) this.count(CALL_BYTES + this.book.copies * length);
-    else this.book.refused();
+    if (!isAdmitted) this.book.refused();
     return isAdmitted;
+  }
+
+  hold(length: number): void {
+    this.count(CALL_BYTES + this.book.copies * length);
   }
 
   free(length: number): void {
@@ -70,7 +86,6 @@ export class Account implements RequestAccount {
   }
 
   count(bytes: number): void {
-    if (bytes > 0) announcePart(bytes);
     this.#bytes += bytes;
     this.book.count(bytes);
   }
@@ -120,7 +135,8 @@ export class Ticket implements RequestTicket {
       this.#startReading();
       return true;
     }
-    return this.#wait(Math.max(receivedBytes, Math.min(length ?? Infinity, UNASKED_BYTES)));
+    const unaskedBytes = Math.max(receivedBytes, Math.min(length ?? Infinity, UNASKED_BYTES));
+    return this.#wait(UNASKED_COPIES * unaskedBytes);
   }
 
   delivered(length: number): void {
@@ -135,7 +151,8 @@ export class Ticket implements RequestTicket {
   responds(length: number): boolean {
     if (this.#isStream || this.#state === 'released') return true;
     this.#leave();
-    if (length <= TINY_BYTES || this.#holdSmall(CALL_BYTES + length)) return true;
+    announcePart(length);
+    if (length <= TINY_BYTES || this.#holdSmall(CALL_BYTES + RESPONSE_COPIES * length)) return true;
     if (this.#method === KvService.range.path) return this.#refuse();
     return this.#abort(Status.DATA_LOSS, RESPONSE_NOT_SENT);
   }
@@ -153,12 +170,14 @@ export class Ticket implements RequestTicket {
     this.#holder.admitted();
   }
 
-  /** Only the budget calls this, for a ticket with a reservation. */
+  /** Only the budget calls this, for a ticket that waits or has a reservation. */
   age(elapsedMs: number, isWanted: boolean): void {
     this.#ageMs += elapsedMs;
-    if (!isWanted) return;
-    if (this.#state === 'reading' && this.#ageMs >= STALLED_MS) this.#refuse();
-    else if (this.#state === 'running' && this.#ageMs >= RESERVATION_MS) this.#leave();
+    // An earlier ticket's refusal may have ended this call too.
+    if (!isWanted || this.#state === 'released' || this.#state === 'small') return;
+    if (this.#state === 'running') {
+      if (this.#ageMs >= RESERVATION_MS) this.#leave();
+    } else if (this.#ageMs >= (this.#state === 'waiting' ? WAIT_MS : STALLED_MS)) this.#refuse();
   }
 
   #holdSmall(bytes: number): boolean {
@@ -171,6 +190,7 @@ export class Ticket implements RequestTicket {
 
   #wait(unaskedBytes: number): false {
     const { book } = this.#account;
+    if (this.#state !== 'waiting') this.#ageMs = 0;
     this.#state = 'waiting';
     const moreBytes = unaskedBytes - this.#unaskedBytes;
     if (moreBytes <= 0) return false;

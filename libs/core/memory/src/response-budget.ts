@@ -17,6 +17,9 @@ export const RESPONSE_MEMORY_EXHAUSTED =
 export const RESPONSE_NOT_SENT =
   'conclave: the request was applied, but its response could not be sent; do not repeat it';
 
+/** Responses leave about as much garbage as they hold. */
+export const RESPONSE_COPIES = 2;
+
 /** A reader has stalled if it took less than `PROGRESS_BYTES` in this time. */
 const STALLED_MS = 2_000;
 const PROGRESS_BYTES = 16 * 1024;
@@ -57,6 +60,8 @@ export class ResponseBudget {
   /** How long each holder has delayed a compaction. */
   readonly #delaying = new Map<BudgetHolder, number>();
   #bytes = 0;
+  /** What the backstop allows. */
+  #allowedBytes = Infinity;
   #isAdmitting = false;
   #tickMs: number | null = null;
 
@@ -70,11 +75,23 @@ export class ResponseBudget {
     return this.#bytes;
   }
 
+  /** Delays new reservations above this size. One is always granted. */
+  allow(bytes: number): void {
+    const hasGrown = bytes > this.#allowedBytes;
+    this.#allowedBytes = bytes;
+    if (hasGrown) this.#scheduleAdmission();
+  }
+
+  /** Reports whether this many reads may each hold `bytes` without a reservation. */
+  tolerates(reads: number, bytes: number): boolean {
+    return reads * bytes <= this.#options.bytesMax / 4;
+  }
+
   /** Counts at most half of the budget, so that any response can be served and none excludes others. */
   reserve(holder: BudgetHolder, wanted: number): 'granted' | 'queued' | 'rejected' {
     const { bytesMax, waitingMax } = this.#options;
     const bytes = Math.min(wanted, bytesMax / 2);
-    if (!this.#isAdmitting && this.#bytes + bytes <= bytesMax) {
+    if (!this.#isAdmitting && this.#fits(bytes)) {
       this.#grant(holder, bytes);
       return 'granted';
     }
@@ -95,7 +112,7 @@ export class ResponseBudget {
   tryExtend(holder: BudgetHolder, bytes: number): boolean {
     const reservation = this.#granted.get(holder);
     if (reservation === undefined || this.#waiting.size > 0) return false;
-    if (this.#bytes + bytes > this.#options.bytesMax / 2) return false;
+    if (this.#bytes + bytes > this.#bytesMax / 2) return false;
     reservation.bytes += bytes;
     this.#bytes += bytes;
     return true;
@@ -154,6 +171,14 @@ export class ResponseBudget {
     this.#probe.gauge('conclave_responses_waiting', this.#waiting.size);
   }
 
+  get #bytesMax(): number {
+    return Math.min(this.#options.bytesMax, this.#allowedBytes);
+  }
+
+  #fits(bytes: number): boolean {
+    return this.#bytes === 0 || this.#bytes + bytes <= this.#bytesMax;
+  }
+
   #evict(holder: BudgetHolder, reason: EvictionReason): void {
     this.release(holder);
     this.#probe.count('conclave_responses_aborted_total', 1, { reason });
@@ -178,7 +203,7 @@ export class ResponseBudget {
   /** Grants the queued reservations that fit, oldest first. */
   #admit(): void {
     for (const [holder, bytes] of this.#waiting) {
-      if (this.#bytes + bytes > this.#options.bytesMax) continue;
+      if (!this.#fits(bytes)) continue;
       this.#waiting.delete(holder);
       this.#grant(holder, bytes);
       holder.admitted();

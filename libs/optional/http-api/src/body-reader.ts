@@ -1,6 +1,6 @@
 /** Buffers request bodies for the plain HTTP API and the v2 API. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type RequestMemory, Status } from '@conclave/base';
+import { type RequestMemory, Status, announcePart } from '@conclave/base';
 
 export interface BodyLimits {
   readonly bodyBytesMax: number;
@@ -14,6 +14,11 @@ export type Body = Buffer | 'too-large' | 'too-many' | 'too-slow';
 export function bodyLength({ headers }: IncomingMessage): number | null {
   const length = headers['content-length'];
   return length === undefined ? null : Number(length);
+}
+
+/** Every chunk of a body is a new buffer, even if it is discarded. */
+export function announceChunk({ length }: Buffer): void {
+  announcePart(length);
 }
 
 /** Buffers complete request bodies. One that does not fit into memory waits unread. */
@@ -35,6 +40,7 @@ export class BodyReader {
     const request = response.req;
     const length = bodyLength(request);
     if (response.destroyed) return closed?.();
+    request.on('data', announceChunk);
     if (length !== null && length > bodyBytesMax) return done('too-large');
     const chunks: Buffer[] = [];
     let bytes = 0;

@@ -11,8 +11,9 @@ export interface RequestMemory {
 export interface RequestAccount {
   /** The caller must release the ticket when the call ends. `method` is a gRPC path, or empty. */
   ticket(method: string, holder: TicketHolder): RequestTicket;
-  /** Counts a small request on a link, which needs no ticket. Returns false if it must be refused. */
-  hold(length: number): boolean;
+  /** For a small request on a link, which needs no ticket. It then counts from `hold` to `free`. */
+  admits(length: number): boolean;
+  hold(length: number): void;
   free(length: number): void;
 }
 
@@ -51,5 +52,5 @@ export const UNCOUNTED_TICKET: RequestTicket = {
 /** For a transport without a ledger, as in the simulator. */
 export const UNCOUNTED_REQUESTS: RequestMemory = {
   isPlentiful: true,
-  account: () => ({ ticket: () => UNCOUNTED_TICKET, hold: () => true, free() {} }),
+  account: () => ({ ticket: () => UNCOUNTED_TICKET, admits: () => true, hold() {}, free() {} }),
 };

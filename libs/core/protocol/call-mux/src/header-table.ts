@@ -8,6 +8,7 @@ import {
   SessionMetadata,
   type UnaryHandler,
   type WriteSequence,
+  type UnaryResponder,
 } from '@conclave/base';
 import { HEADER_TABLE_ENTRIES_MAX, type HeadersFrame, type LinkFrame } from '@conclave/wire';
 
@@ -80,13 +81,19 @@ export class SentHeaderTable {
 export interface ReceivedHeaders extends HeaderEntry {
   /** Null if the method has no unary handler, and undefined until the first lookup. */
   unaryHandler: UnaryHandler | null | undefined;
+  responder: UnaryResponder | null;
 }
 
 export class ReceivedHeaderTable {
   readonly #headerTable: (ReceivedHeaders | undefined)[] = [];
 
   store({ headersIndex, method, metadata }: HeadersFrame): void {
-    this.#headerTable[headersIndex] = { method, metadata, unaryHandler: undefined };
+    this.#headerTable[headersIndex] = {
+      method,
+      metadata,
+      unaryHandler: undefined,
+      responder: null,
+    };
   }
 
   get(number: number): ReceivedHeaders | undefined {

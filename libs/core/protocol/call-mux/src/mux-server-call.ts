@@ -97,7 +97,7 @@ export class MuxServerCall
   sendLargeResponse(message: Uint8Array | ChunkedMessage): void {
     this.#isSingleFrame = true;
     if (message instanceof StreamedMessage) return this.endWithStreamed(message);
-    this.#context.scheduler.message(this.#out, message);
+    this.sendChunked(message);
     this.end(Status.OK, '');
   }
 
@@ -121,7 +121,7 @@ export class MuxServerCall
     return true;
   }
 
-  sendChunked(message: ChunkedMessage): boolean {
+  sendChunked(message: Uint8Array | ChunkedMessage): boolean {
     if (this.#isFinished) return true;
     const isStreamed = message instanceof StreamedMessage;
     if (!this.#ticket.responds(isStreamed ? 0 : message.length)) return true;

@@ -42,9 +42,11 @@ import { readFrames } from './read-frames.js';
 
 const UNKNOWN_HEADERS_TEXT = 'the call refers to headers that were never sent';
 /** Placeholder headers for a call whose handler has already finished. */
-const EMPTY_HEADERS = { method: '', metadata: EMPTY_METADATA, timeoutMs: null } as const;
+const EMPTY_HEADERS = { metadata: EMPTY_METADATA, timeoutMs: null } as const;
+/** Behind this many unsent bytes, a response gets a call of its own, whose ticket counts it. */
+const BACKLOG_BYTES = 8 * 1024 * 1024;
 
-export class MuxServer implements FrameSocketEvents, UnaryResponder {
+export class MuxServer implements FrameSocketEvents {
   readonly #socket: MessageSocket;
   readonly #options: CallsOptions;
   readonly #handler: CallHandler;
@@ -143,7 +145,7 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
 
   #abort(call: UnaryServerCall, status: StatusCode, reason: string): void {
     call.cancel(status === Status.DEADLINE_EXCEEDED);
-    this.onError(call, status, reason);
+    this.#onError(call, status, reason);
   }
 
   #exceeded(callId: number): void {
@@ -204,10 +206,10 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
     if (handler !== null) {
       if (!this.#mayOpen(callId)) return;
       const { budget, account } = this.#context;
-      if (budget.held + message.length > budget.max || !account.hold(message.length))
+      if (budget.held + message.length > budget.max || !account.admits(message.length))
         return this.#refuse(callId);
-      const unaryCall = handler.handle(this, callId, message, timeoutMs, writeSequence);
-      if (unaryCall.isFinished) account.free(message.length);
+      const responder = (entry.responder ??= this.#responderFor(entry.method));
+      const unaryCall = handler.handle(responder, callId, message, timeoutMs, writeSequence);
       return this.#track(unaryCall, handler, timeoutMs);
     }
     const { method } = entry;
@@ -230,23 +232,33 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
     if (call.isFinished) return;
     this.#unaryCalls.set(call.callId, call);
     this.#context.budget.held += call.requestBytes;
+    this.#context.account.hold(call.requestBytes);
     if (timeoutMs !== null) this.#deadlines?.add(call.callId, timeoutMs);
   }
 
-  onResponse(call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {
+  #responderFor(method: string): UnaryResponder {
+    return {
+      onResponse: (call, message) => this.#onResponse(call, message, method),
+      onError: (call, status, message) => this.#onError(call, status, message),
+    };
+  }
+
+  #onResponse(call: UnaryServerCall, message: Uint8Array | ChunkedMessage, method: string): void {
     const callId = this.#untrack(call);
     const isStreamed = message instanceof StreamedMessage;
     if (this.#closed) return isStreamed ? message.cancel() : undefined;
-    if (message.length <= LINK_UNARY_BYTES_MAX && !isStreamed) {
+    const bytesMax = this.#scheduler.queuedBytes > BACKLOG_BYTES ? 1024 : LINK_UNARY_BYTES_MAX;
+    if (message.length <= bytesMax && !isStreamed) {
       const bytes = message instanceof ChunkedMessage ? message.join() : message;
       return this.#scheduler.queueResponse({ type: 'answer', callId, message: bytes });
     }
-    const large = new MuxServerCall(callId, { ...EMPTY_HEADERS, peer: this.#peer }, this.#context);
+    const headers = { ...EMPTY_HEADERS, method, peer: this.#peer };
+    const large = new MuxServerCall(callId, headers, this.#context);
     this.#calls.set(callId, large);
     large.sendLargeResponse(message);
   }
 
-  onError(call: UnaryServerCall, status: StatusCode, message: string): void {
+  #onError(call: UnaryServerCall, status: StatusCode, message: string): void {
     const callId = this.#untrack(call);
     if (!this.#closed) this.#scheduler.queueResponse({ type: 'end', callId, status, message });
   }

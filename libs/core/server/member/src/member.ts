@@ -156,6 +156,7 @@ export class Member {
       version: options.api.reportedVersion,
       engine: () => this.#engine,
       requestBatch: () => this.replica.requestBatch(),
+      scanRowsMax: () => this.api.ledger.scanRows(options.api.maxRequestBytes),
       throttle: this.#newThrottle(throttle.backups),
       sha256: () => ports.sha256(),
       newId: () => ports.newBackupId(),

@@ -18,7 +18,7 @@ import {
   assert,
   assertDefined,
 } from '@conclave/base';
-import type { Cache, Footprint } from '@conclave/memory';
+import type { Cache, Footprint, ResponseBudget } from '@conclave/memory';
 import type { ImportVersion, RangeRequest, TxnRequest } from '@conclave/wire';
 import { type CompactionHash, Compactor } from './compactor.js';
 import { FORMAT, allRows, initialMeta, metaRow, putMeta } from './encoding/rows.js';
@@ -119,8 +119,8 @@ export class KvStore implements MvccStore {
     return [this.#state.records, this.#state.responseCache];
   }
 
-  get responseBytes(): number {
-    return this.#state.responses.bytes;
+  get responses(): ResponseBudget {
+    return this.#state.responses;
   }
 
   /** The memory of the key index, with what a compaction needs in addition. */

@@ -56,7 +56,6 @@ export const KV_OPTIONS: KvOptions = Object.freeze({
   retainedHashes: 10,
 });
 
-/** A waiting response holds up to `rangeSliceRows` rows outside the budget. */
 const RESPONSES_WAITING_MAX = 512;
 
 /** Returns the index leaves that a count may examine per event-loop iteration. */

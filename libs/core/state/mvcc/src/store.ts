@@ -1,6 +1,6 @@
 /** The store's interface, for `statemachine` (writes), `api` (reads) and `watch` (history). */
 import type { ByteString, EngineOp, Revision } from '@conclave/base';
-import type { Cache } from '@conclave/memory';
+import type { Cache, ResponseBudget } from '@conclave/memory';
 import type { RangeRequest, TxnRequest } from '@conclave/wire';
 import type { CompactionHash } from './compactor.js';
 import type { VersionPosition } from './key-index/key-index.js';
@@ -33,8 +33,8 @@ export interface MvccStore {
   readonly keyCount: number;
   /** The caches of records and responses. They remain the same objects when a state is loaded. */
   readonly caches: readonly Cache[];
-  /** The memory that large responses have reserved. */
-  readonly responseBytes: number;
+  /** The memory for large responses. */
+  readonly responses: ResponseBudget;
   /** Updates the metrics that count operations. Otherwise they are updated with each batch. */
   reportCounts(): void;
   /**

@@ -6,7 +6,7 @@
  * plain `Uint8Array`s that are never modified afterwards.
  */
 import type { Readable } from 'node:stream';
-import type { Clock, Probe, ProbeSeries } from '@conclave/base';
+import { type Clock, type Probe, type ProbeSeries, announcePart } from '@conclave/base';
 import type { FrameSocketEvents, MessageSocket, SocketEnd } from '@conclave/call-mux';
 import { type ClientOptions, WebSocket } from 'ws';
 import { startBeat } from './beat.js';
@@ -191,6 +191,8 @@ export class FrameSocket implements MessageSocket {
   }
 
   #message(data: Buffer, isBinary: boolean): void {
+    // A message that arrives in several reads is copied once.
+    announcePart(2 * data.length);
     if (this.#closed) return;
     this.#onReceived();
     const received = new Uint8Array(data.buffer, data.byteOffset, data.length);

@@ -24,6 +24,7 @@ import {
   type TicketHolder,
 } from '@conclave/base';
 import type { MethodDescriptor } from '@conclave/wire';
+import { announceChunk } from '../body-reader.js';
 import { HttpOutput, type ResponseSink } from '../http-output.js';
 import { type LoginResult, isTokenRejection } from '../password-logins.js';
 import { JsonBody } from './json-body.js';
@@ -132,7 +133,7 @@ export class JsonExchange implements ServerCall, TicketHolder {
 
   #startReading(): void {
     this.#startBodyTimer();
-    this.#request.on('data', this.#onData);
+    this.#request.on('data', announceChunk).on('data', this.#onData);
     this.#request.on('end', this.#onEnd);
     this.#admit();
   }

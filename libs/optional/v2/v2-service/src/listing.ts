@@ -5,6 +5,8 @@
  *
  * Every node repeats its full path, so a response can be far larger than the tree. A large response
  * is therefore encoded twice: once to measure it, and again at the reader's speed.
+ *
+ * A listing of more than one slice needs a reservation. While it waits for that, it holds no snapshot.
  */
 import {
   type MessageSource,
@@ -16,7 +18,13 @@ import {
   utf8Length,
   writeUtf8,
   yieldToBackground,
+  Status,
 } from '@conclave/base';
+import {
+  type BudgetHolder,
+  RESPONSE_MEMORY_EXHAUSTED,
+  type ResponseBudget,
+} from '@conclave/memory';
 import { hasLongValue, keySlices, nodeFields, nodeHead, nodeTail } from './event-json.js';
 import type { V2Node } from './node.js';
 import { isHidden } from './path.js';
@@ -28,6 +36,10 @@ const SLICE_LENGTH = 65_536;
 const BUFFERED_BYTES_MAX = 1024 * 1024;
 /** How far a streamed response is encoded ahead of its reader. */
 const WINDOW_BYTES = 128 * 1024;
+/** The text of the first pass, and its encoded copy. */
+const MEASURING_BYTES = 2 * BUFFERED_BYTES_MAX;
+/** A key is a pointer in a growing array, and in a sorted one. A directory is a `DirSnapshot`. */
+const SNAPSHOT_BYTES = { key: 24, dir: 128 };
 
 export interface ListingOptions {
   readonly isRecursive: boolean;
@@ -35,6 +47,15 @@ export interface ListingOptions {
   readonly nowNs: bigint;
   /** Returns the bytes that precede a response of this length. */
   readonly prefix?: (length: number) => Uint8Array;
+  readonly memory?: ListingMemory;
+}
+
+export interface ListingMemory {
+  readonly budget: ResponseBudget;
+  /** The wait has ended. The owner must call `start` with the present node, or `cancel`. */
+  admitted(): void;
+  /** Too many responses are waiting. */
+  rejected(): void;
 }
 
 /** A snapshot of a directory. Keys are immutable and need no snapshot. */
@@ -58,7 +79,7 @@ interface Level {
 
 type ListingDone = (response: Uint8Array | StreamedMessage) => void;
 
-export class V2Listing implements MessageSource {
+export class V2Listing implements MessageSource, BudgetHolder {
   readonly #options: ListingOptions;
   readonly #scheduler: Scheduler;
   readonly #done: ListingDone;
@@ -68,6 +89,8 @@ export class V2Listing implements MessageSource {
   /** The remaining text of a key with a long value. */
   #longKey: Iterator<string, void> | null = null;
   #stream: StreamedMessage | null = null;
+  #snapshotBytes = 0;
+  #hasReserved = false;
   #isScheduled = false;
   #isOver = false;
 
@@ -80,7 +103,9 @@ export class V2Listing implements MessageSource {
 
   /** Returns a function that cancels the listing. */
   start(node: V2Node): () => void {
-    const snapshot = capture(node, this.#options.isRecursive ? Number.POSITIVE_INFINITY : 1);
+    const size = { bytes: 0 };
+    const snapshot = capture(node, this.#options.isRecursive ? Number.POSITIVE_INFINITY : 1, size);
+    this.#snapshotBytes = size.bytes;
     const { path } = node;
     const rewind = (): void => {
       this.#text = '{"action":"get","node":';
@@ -93,11 +118,42 @@ export class V2Listing implements MessageSource {
 
   cancel(): void {
     this.#isOver = true;
+    if (this.#hasReserved) this.#options.memory?.budget.release(this);
+  }
+
+  get hasUnreadBytes(): boolean {
+    return this.#stream !== null && this.#stream.available > 0;
+  }
+
+  admitted(): void {
+    yieldToBackground(this.#scheduler, () => {
+      if (!this.#isOver) this.#options.memory?.admitted();
+    });
+  }
+
+  evicted(): void {
+    this.cancel();
+    this.#stream?.fail(Status.UNAVAILABLE, RESPONSE_MEMORY_EXHAUSTED);
+  }
+
+  /** Returns false, and drops the snapshot, unless the listing may continue now. */
+  #reserve(): boolean {
+    const { memory } = this.#options;
+    if (memory === undefined || this.#hasReserved) return true;
+    this.#hasReserved = true;
+    const outcome = memory.budget.reserve(this, this.#snapshotBytes + MEASURING_BYTES);
+    if (outcome === 'granted') return true;
+    this.#levels.length = 0;
+    this.#longKey = null;
+    if (outcome === 'rejected') memory.rejected();
+    return false;
   }
 
   /** Encodes the next slice of a streamed response, if its reader is close enough. */
-  consumed(): void {
+  consumed(bytes = 0): void {
     const stream = this.#stream as StreamedMessage;
+    if (stream.missing === 0 && stream.available === 0) return this.cancel();
+    this.#options.memory?.budget.consumed(this, bytes);
     if (this.#isScheduled || stream.missing === 0 || stream.available > WINDOW_BYTES) return;
     this.#isScheduled = true;
     yieldToBackground(this.#scheduler, () => {
@@ -115,6 +171,7 @@ export class V2Listing implements MessageSource {
     length += utf8Length(slice);
     text = length > BUFFERED_BYTES_MAX ? '' : text + slice;
     if (this.#isComplete) return this.#respond(text, length, rewind);
+    if (!this.#reserve()) return;
     const resume = (): void =>
       yieldToBackground(this.#scheduler, () => this.#measure(text, length, rewind));
     const dir = this.#levels.at(-1)?.dir;
@@ -132,8 +189,10 @@ export class V2Listing implements MessageSource {
       const response = new Uint8Array(prefix.length + length);
       response.set(prefix);
       writeUtf8(text, response, prefix.length);
+      this.cancel();
       return this.#done(response);
     }
+    this.#options.memory?.budget.shrink(this, this.#snapshotBytes + 2 * WINDOW_BYTES);
     this.#stream = new StreamedMessage(prefix.length + length, this);
     this.#stream.push(prefix);
     rewind();
@@ -196,15 +255,16 @@ export class V2Listing implements MessageSource {
   }
 }
 
-/** Captures a node and `levels` levels of its descendants, except hidden ones. */
-function capture(node: V2Node, levels: number): NodeSnapshot {
+/** Captures a node and `levels` levels of its descendants, except hidden ones, and adds their memory to `size`. */
+function capture(node: V2Node, levels: number, size: { bytes: number }): NodeSnapshot {
   if (node.children === null) return node;
   const nodes: NodeSnapshot[] = [];
   if (levels > 0) {
     for (const child of node.children.values()) {
-      if (!isHidden(child.name)) nodes.push(child.isDir ? capture(child, levels - 1) : child);
+      if (!isHidden(child.name)) nodes.push(child.isDir ? capture(child, levels - 1, size) : child);
     }
   }
+  size.bytes += SNAPSHOT_BYTES.dir + SNAPSHOT_BYTES.key * nodes.length;
   return { name: node.name, node, expires: node.expires, nodes, isSorted: false };
 }
 

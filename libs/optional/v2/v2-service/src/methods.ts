@@ -58,25 +58,37 @@ function get(api: ApiContext, call: UnaryCall, request: V2Request, times: V2Time
 }
 
 function read(api: ApiContext, call: UnaryCall, request: V2Request, { gets }: V2Times): void {
-  const store = v2StoreOf(api.replica.machine);
-  const node = store.nodeAt(request.path);
-  if (node instanceof V2StoreError) {
+  const { machine } = api.replica;
+  let index = 0;
+  const start = (): void => {
+    const store = v2StoreOf(machine);
+    const node = store.nodeAt(request.path);
+    index = store.index;
+    if (!(node instanceof V2StoreError)) return void listing.start(node);
     gets.fail++;
-    return call.reply(v2Failure(api, node));
-  }
-  gets.success++;
-  const { index } = store;
+    listing.cancel();
+    call.reply(v2Failure(api, node));
+  };
   const options = {
     isRecursive: request.recursive,
     isSorted: request.sorted,
     nowNs: nowNs(api.replica),
     prefix: (length: number) =>
       concatBytes([v2Response(api, { etcdIndex: index }), eventTag(length)]),
+    memory: {
+      budget: machine.store.responses,
+      admitted: start,
+      rejected: () => call.fail('response-memory'),
+    },
   };
-  const { scheduler } = api.ports;
-  call.hold(() =>
-    new V2Listing(options, scheduler, (response) => call.reply(response)).start(node),
-  );
+  const listing = new V2Listing(options, api.ports.scheduler, (response) => {
+    gets.success++;
+    call.reply(response);
+  });
+  call.hold(() => {
+    start();
+    return () => listing.cancel();
+  });
 }
 
 /**

@@ -1,7 +1,9 @@
-import { type Scheduler, type StreamedMessage, decodeUtf8 } from '@conclave/base';
+import { type Scheduler, type StreamedMessage, decodeUtf8, NO_PROBE } from '@conclave/base';
+import { ResponseBudget } from '@conclave/memory';
 import { V2Request } from '@conclave/wire';
 import { V2Store, validateV2Request } from './store.js';
 import { V2Listing } from './listing.js';
+import type { V2Node } from './node.js';
 import { V2StoreError, V2StoreErrorCode } from './types.js';
 
 const S = 1_000_000_000n;
@@ -187,6 +189,35 @@ test('a large listing is encoded at the speed of its reader', () => {
   const { node } = JSON.parse(Buffer.concat(chunks).toString());
   const keys = Array.from({ length: 2_000 }, (_, i) => `${path}/${i}`).sort();
   expect(node.nodes[0].nodes.map(({ key }: { key: string }) => key)).toEqual(keys);
+});
+
+test('a large listing waits for memory, and then lists the present tree', () => {
+  const fixture = new TestStore();
+  for (let i = 0; i < 2_000; i++) fixture.put(`/d/${i}`, 'v'.repeat(1_000));
+  const budget = new ResponseBudget({ bytesMax: 4 * 2 ** 20, waitingMax: 1 }, AT_ONCE, NO_PROBE);
+  budget.allow(0);
+  const list = (path: string) => {
+    const seen: { response?: Uint8Array | StreamedMessage; isRejected?: true } = {};
+    const start = (): void => void listing.start(fixture.store.nodeAt(path) as V2Node);
+    const memory = { budget, admitted: start, rejected: () => void (seen.isRejected = true) };
+    const options = { isRecursive: true, isSorted: false, nowNs: NOW, memory };
+    const listing = new V2Listing(options, AT_ONCE, (response) => (seen.response = response));
+    start();
+    return seen;
+  };
+  const [first, second, third, small] = [list('/d'), list('/d'), list('/d'), list('/d/1')];
+  expect([second, third, small]).toEqual([
+    {},
+    { isRejected: true },
+    { response: expect.any(Uint8Array) },
+  ]);
+  fixture.put('/d/late', 'v');
+  (first.response as StreamedMessage).cancel();
+  const stream = second.response as StreamedMessage;
+  const chunks: Uint8Array[] = [];
+  while (stream.available > 0) chunks.push(stream.cut(stream.available));
+  expect(JSON.parse(Buffer.concat(chunks).toString()).node.nodes).toHaveLength(2_001);
+  expect(budget.bytes).toBe(0);
 });
 
 describe('TTL', () => {

@@ -8,6 +8,7 @@ function newCollector(oldSpace = 20): (live: number, garbage: number, size: numb
   const collector = new EarlyCollector(256 * MIB, {
     residentBytes: () => (state.live + (state.isCollected ? 0 : state.garbage)) * MIB,
     anonymousBytes: () => 0,
+    scavenge() {},
     oldSpaceBytes: () => oldSpace * MIB,
     collect() {
       state.isCollected = true;
@@ -56,6 +57,7 @@ describe('EarlyCollector', () => {
     new EarlyCollector(limit * MIB, {
       residentBytes: () => 0.9 * limit * MIB,
       anonymousBytes: () => 0,
+      scavenge() {},
       oldSpaceBytes: () => 0,
       collect: () => freed * MIB,
       trim,
@@ -72,7 +74,8 @@ describe('EarlyCollector', () => {
     let mib = 250;
     const memory = {
       residentBytes: () => mib * MIB,
-      anonymousBytes: () => (mib - 64) * MIB,
+      anonymousBytes: () => (mib - 80) * MIB,
+      scavenge() {},
       oldSpaceBytes: () => 0,
       collect: () => 0,
       trim,
@@ -85,20 +88,32 @@ describe('EarlyCollector', () => {
   });
 
   it.each([
-    [220, 0],
-    [226, 1],
+    [204, 0],
+    [210, 1],
   ])('at %i MiB of 256, a large heap is collected %i times', (anonymous, collections) => {
     const collect = jest.fn(() => 0);
     const memory = {
       // In a container, the kernel has reclaimed the program's files.
       residentBytes: () => (anonymous + 5) * MIB,
       anonymousBytes: () => anonymous * MIB,
+      scavenge() {},
       oldSpaceBytes: () => 100 * MIB,
       collect,
       trim() {},
     };
     new EarlyCollector(256 * MIB, memory, 256 * MIB).beforeAllocating(MIB);
     expect(collect).toHaveBeenCalledTimes(collections);
+  });
+
+  it.each([
+    [150, 0],
+    [200, 8],
+  ])('at %i MiB of 256, allocating 64 MiB causes %i scavenges', (resident, scavenges) => {
+    const scavenge = jest.fn();
+    const memory = { ...processMemory(), residentBytes: () => resident * MIB, collect: () => 0 };
+    const collector = new EarlyCollector(256 * MIB, { ...memory, scavenge });
+    for (let i = 0; i < 64; i++) collector.beforeAllocating(MIB);
+    expect(scavenge).toHaveBeenCalledTimes(scavenges);
   });
 
   it('has freed dead buffers when a collection returns', () => {

@@ -1,7 +1,7 @@
 /** Collects garbage before a large allocation if the process is close to its memory limit. */
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { BACKSTOP_SHARE } from '@conclave/memory';
+import { backstopBytes } from '@conclave/memory';
 import { loadBlockingTrim } from './glibc.js';
 import { anonymousBytes } from './memory-host.js';
 
@@ -11,6 +11,8 @@ const GROWTH_SHARE = 1 / 16;
 /** Between this share and the limit, less garbage fits. Above it, more collections would not help. */
 const TIGHT_SHARE = 7 / 8;
 const TIGHT_GROWTH_SHARE = 1 / 64;
+/** Above the threshold, a scavenge follows each time that this share has been allocated. */
+const SCAVENGE_SHARE = 1 / 32;
 /** The resident size includes about this much of the program's files, which the kernel can reclaim. */
 const FILE_BYTES = 64 * 2 ** 20;
 /** A forced collection is not incremental. With more small objects, it happens only to avoid being killed. */
@@ -25,6 +27,8 @@ export interface ProcessMemory {
   oldSpaceBytes(): number;
   /** Returns the size of the buffers that it has freed. */
   collect(): number;
+  /** Frees the buffers that have died young, which takes about a millisecond. */
+  scavenge(): void;
   /** Returns freed small buffers to the system. RocksDB's large allocations cannot reuse them. */
   trim(): void;
 }
@@ -39,6 +43,7 @@ export class EarlyCollector {
   readonly #memory: ProcessMemory;
   /** The lowest resident size since the last collection. A process that does not grow needs none. */
   #lowestBytes = 0;
+  #unscavengedBytes = 0;
 
   constructor(
     limitBytes: number,
@@ -53,16 +58,21 @@ export class EarlyCollector {
   /** Returns the bytes that remain below the threshold after the allocation, which may be negative. */
   beforeAllocating(bytes: number): number {
     const memory = this.#memory;
+    this.#unscavengedBytes += bytes;
     const residentBytes = memory.residentBytes();
     this.#lowestBytes = Math.min(this.#lowestBytes, residentBytes);
     const spareBytes = THRESHOLD_SHARE * this.#limitBytes - residentBytes - bytes;
+    if (spareBytes < 0 && this.#unscavengedBytes >= SCAVENGE_SHARE * this.#limitBytes) {
+      this.#unscavengedBytes = 0;
+      memory.scavenge();
+    }
     const isTight =
       this.#lowestBytes > TIGHT_SHARE * this.#limitBytes &&
       this.#lowestBytes < this.#limitBytes + FILE_BYTES;
     const growthShare = isTight ? TIGHT_GROWTH_SHARE : GROWTH_SHARE;
     const hasGrown = residentBytes + bytes - this.#lowestBytes >= growthShare * this.#limitBytes;
     if (spareBytes >= 0 || !hasGrown) return spareBytes;
-    const isCritical = memory.anonymousBytes() + bytes > BACKSTOP_SHARE * this.#hardLimitBytes;
+    const isCritical = memory.anonymousBytes() + bytes > backstopBytes(this.#hardLimitBytes);
     if (isCritical || memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
       // A process grows again after a trim, so trimming every time would cause continual collections.
       const hasFreedMuch = memory.collect() >= GROWTH_SHARE * this.#limitBytes;
@@ -74,7 +84,15 @@ export class EarlyCollector {
 }
 
 export function processMemory(): ProcessMemory {
-  let gc: NodeJS.GCFunction | undefined;
+  let exposed: NodeJS.GCFunction | undefined;
+  const gc = (options?: { type: 'minor' }): void => {
+    if (exposed === undefined) {
+      setFlagsFromString('--expose-gc');
+      exposed = runInNewContext('gc') as NodeJS.GCFunction;
+    }
+    if (options === undefined) exposed();
+    else exposed(options);
+  };
   let trim: (() => void) | undefined;
   return {
     trim: () => (trim ??= loadBlockingTrim())(),
@@ -89,11 +107,8 @@ export function processMemory(): ProcessMemory {
     anonymousBytes: () => anonymousBytes('self'),
     oldSpaceBytes: () =>
       getHeapSpaceStatistics().find((one) => one.space_name === 'old_space')?.space_used_size ?? 0,
+    scavenge: () => gc({ type: 'minor' }),
     collect() {
-      if (gc === undefined) {
-        setFlagsFromString('--expose-gc');
-        gc = runInNewContext('gc') as NodeJS.GCFunction;
-      }
       const before = getHeapStatistics().external_memory;
       gc();
       // Another thread frees the buffers, and the next collection waits for it.

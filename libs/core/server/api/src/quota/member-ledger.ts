@@ -23,7 +23,7 @@ export function memberLedger(
         nativeBytes: footprint.nativeBytes + boundedFootprint.nativeBytes,
       };
     },
-    responseBytes: () => machine.store.responseBytes,
+    responses: machine.store.responses,
     requestCopies: REQUEST_COPIES,
     streamBytes: STREAM_BYTES,
   });

@@ -57,6 +57,8 @@ export interface BackupServicePorts {
   engine(): Engine;
   /** Starts the batch that a backup waits for, which would otherwise follow the next poll. */
   requestBatch?(): void;
+  /** See `ScanSource`. */
+  scanRowsMax?(): number;
   readonly throttle: Throttle;
   sha256(): Sha256;
   /** Returns a unique 64-bit ID in hex. */
@@ -105,7 +107,10 @@ function capture(
     const end = begin();
     if (end === null) return;
     const engine = ports.engine();
-    const snapshot = withFatalFailures(engine.snapshot(), ports);
+    const snapshot = {
+      ...withFatalFailures(engine.snapshot(), ports),
+      scanRowsMax: () => ports.scanRowsMax?.() ?? Infinity,
+    };
     const revision = store.writtenRevision;
     const head = createHeader(ports, revision, store.compactRevision);
     store.hashAt(revision, (hash) => {

@@ -65,6 +65,11 @@ export function encodeRows(rows: readonly EngineRow[]): Uint8Array {
 
 export const SCAN_ROWS_FIRST = 16;
 
+export interface ScanSource extends Pick<EngineSnapshot, 'scan'> {
+  /** The sizes of rows are unknown before a scan, so a server with little memory reads fewer at once. */
+  scanRowsMax?(): number;
+}
+
 /**
  * Bounds the memory of a scan that expects small rows but finds large ones: 256 rows of 100 KiB are
  * 26 MB. The engine reuses its iterator for sequential scans, so larger scans are no faster.
@@ -202,7 +207,7 @@ const SLICES_AHEAD_MAX = 4;
  * ahead of the consumer.
  */
 export class RowScan {
-  readonly #snapshot: Pick<EngineSnapshot, 'scan'>;
+  readonly #snapshot: ScanSource;
   readonly #hi: Uint8Array | null;
   readonly #sliceBytes: number;
   /** Called when rows arrive after `peek` returned `wait`. */
@@ -222,7 +227,7 @@ export class RowScan {
   #onIdle: (() => void) | null = null;
 
   constructor(
-    snapshot: Pick<EngineSnapshot, 'scan'>,
+    snapshot: ScanSource,
     lo: Uint8Array,
     hi: Uint8Array | null,
     sliceBytes: number,
@@ -266,7 +271,7 @@ export class RowScan {
   #scan(): void {
     if (this.#scanning || this.#exhausted || this.#ahead.length === SLICES_AHEAD_MAX) return;
     this.#scanning = true;
-    const limit = this.#sliceRows;
+    const limit = Math.min(this.#sliceRows, this.#snapshot.scanRowsMax?.() ?? Infinity);
     this.#snapshot.scan(this.#from, this.#hi, limit, (failure, rows) => {
       this.#scanning = false;
       if (this.#onIdle !== null) return this.#onIdle();

@@ -28,6 +28,10 @@ export class ActiveReads {
   #resume: (() => void) | null = null;
   #retention: ActiveRead | null = null;
 
+  get size(): number {
+    return this.#reads.size;
+  }
+
   add(read: ActiveRead): void {
     this.#reads.set((read.readId ??= ++this.#lastId), read);
   }

@@ -121,7 +121,7 @@ class PointRead implements ActiveRead, PendingRead {
     };
     // A value that the response cache will hold is not cached a second time.
     const fitsResponseCache = isPlainGet(request) && history.sizeAt(at) <= SMALL_RECORD_BYTES;
-    state.records.fetch([{ main, sub }], found, !fitsResponseCache);
+    state.records.fetch([{ main, sub, size: history.sizeAt(at) }], found, !fitsResponseCache);
     return true;
   }
 

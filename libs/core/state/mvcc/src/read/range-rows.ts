@@ -81,6 +81,17 @@ export class RangeRows {
     return this.#selection.count;
   }
 
+  /** The memory of the rows that are retained or refilled, until they are taken. */
+  get walkedBytes(): number {
+    return this.#rowBytes(Math.max(this.#rows.length, REFILL_ROWS));
+  }
+
+  /** Drops the rows that `measure` has retained. A second walk finds them again. */
+  forget(): void {
+    this.#refillFrom = this.#rows[0]?.key ?? this.#refillFrom;
+    this.#rows = [];
+  }
+
   /** The memory that the rows need from `sort` until they are taken. */
   get sortedBytes(): number {
     return this.plan.natural ? 0 : this.#rowBytes(this.#limit);

@@ -10,6 +10,7 @@ import {
 } from '@conclave/wire';
 import type { KvOptions, PendingRead, RangeResult, ResponseResult } from '../index.js';
 import { StoreHarness } from '../testing/store-harness.js';
+import { RangeRows } from './range-rows.js';
 
 const KIB = 1024;
 const ALL = { key: b('k'), rangeEnd: b('l') };
@@ -143,6 +144,33 @@ describe('a budget for two responses', () => {
     ]);
     expect(waiting.readAll().equals(collected(harness))).toBe(true);
   });
+});
+
+test.each([
+  ['in key order', {}],
+  ['with a limit', { limit: 150 }],
+  ['in reverse', { sortOrder: SortOrder.DESCEND, limit: 12 }],
+  ['by value', { sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.VALUE, limit: 9 }],
+])('lists %s that drop their rows in a crowd return the same body', (_name, fields) => {
+  const harness = filled({ responseBytesMax: 700 * KIB });
+  const request = { ...ALL, ...fields };
+  const expected = collected(harness, request);
+  const forget = jest.spyOn(RangeRows.prototype, 'forget');
+  const readers = Array.from({ length: 8 }, () => new Reader(harness, request));
+  for (const reader of readers) expect(reader.readAll().equals(expected)).toBe(true);
+  expect(forget).toHaveBeenCalled();
+  forget.mockRestore();
+});
+
+test('concurrent gets read about 1 MiB from the engine at a time', () => {
+  const harness = filled({});
+  const get = jest.spyOn(harness.engine, 'get');
+  const done = jest.fn();
+  for (let i = 0; i < 200; i++)
+    harness.store.range(RangeRequest.create({ key: b(`k${1000 + i}`) }), done);
+  harness.tasks.run();
+  expect(done).toHaveBeenCalledTimes(200);
+  expect(get).toHaveBeenCalledTimes(2);
 });
 
 describe('compaction', () => {

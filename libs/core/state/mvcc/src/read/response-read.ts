@@ -38,6 +38,8 @@ const WINDOW_BYTES = 2 * 1024 * 1024;
 const BODY_BYTES_MAX = 2 ** 31 - 1024;
 /** A body that is not streamed is joined, decoded and encoded again. */
 const BUFFERED_COPIES = 4;
+/** A full slice of rows with ordinary keys. */
+const RETAINED_BYTES = 192 * 1024;
 /** Starting a range costs about as much as visiting this many rows. */
 const RANGE_COST_ROWS = 16;
 
@@ -105,7 +107,7 @@ export abstract class ResponseRead
     for (let at = from; at < this.#ranges.length; at++) {
       const range = this.#ranges[at] as RangeRows;
       if (work >= this.state.options.rangeSliceRows || !range.measure(retain)) {
-        const [next, left] = [at, retain];
+        const [next, left] = [at, this.#forgetIfCrowded() ? 0 : retain];
         return this.#later(() => this.#measure(next, left));
       }
       work += RANGE_COST_ROWS + range.length;
@@ -124,6 +126,15 @@ export abstract class ResponseRead
     const outcome = this.state.responses.reserve(this, this.#neededBytes());
     if (outcome === 'granted') this.#sort(0);
     else if (outcome === 'rejected') this.fail('response-memory');
+    else this.#forgetIfCrowded();
+  }
+
+  /** A read holds its measured rows without a reservation, so only a few reads may keep them. */
+  #forgetIfCrowded(): boolean {
+    const { reads, responses } = this.state;
+    if (!this.isBudgeted || responses.tolerates(reads.size, RETAINED_BYTES)) return false;
+    for (const range of this.#ranges) range.forget();
+    return true;
   }
 
   /** Ranges are sorted one at a time. */
@@ -140,13 +151,15 @@ export abstract class ResponseRead
   #neededBytes(): number {
     let all = 0;
     let largest = 0;
+    let walked = 0;
     for (const range of this.#ranges) {
       all += range.bytes;
+      if (range.plan.natural) walked = Math.max(walked, range.walkedBytes);
       largest = Math.max(largest, range.largestBytes);
     }
     // A slice ends with the row that fills the window, so it may exceed the window by one row.
     const body = this.acceptsStream ? WINDOW_BYTES_MIN + largest : BUFFERED_COPIES * all;
-    return this.#sortBytes() + body;
+    return this.#sortBytes() + walked + body;
   }
 
   admitted(): void {

@@ -2,8 +2,8 @@
  * Looks up the record of a version in the overlay, the caches and finally the engine.
  *
  * The misses of one event-loop iteration are batched, because a single-row read costs several times
- * more per row. Each engine call has at most `GET_KEYS_MAX` keys, and at most `GETS_MAX` calls are
- * in flight. The slices of large reads are batches already, and their callers limit them.
+ * more per row. Each engine call has at most `GET_KEYS_MAX` keys or about `GET_BYTES_MAX`, and at most
+ * `GETS_MAX` calls are in flight. The slices of large reads are batches already, and their callers limit them.
  */
 import {
   CompressedValue,
@@ -17,6 +17,7 @@ import {
   type Scheduler,
   yieldToBackground,
   fatalCauseOf,
+  announcePart,
 } from '@conclave/base';
 import type { Cache } from '@conclave/memory';
 import { Slab } from '../encoding/record.js';
@@ -26,6 +27,7 @@ import { Overlay } from './overlay.js';
 import { RangeCache } from './range-cache.js';
 
 const GET_KEYS_MAX = 1_000;
+const GET_BYTES_MAX = 1024 * 1024;
 const GETS_MAX = 4;
 /** Deliberately high, because slices that are too small do less harm than oversized ones. */
 const INITIAL_MEAN_BYTES = 4_096;
@@ -42,6 +44,8 @@ const RANGE_CACHE_DATA_FACTOR = 2;
 export interface RecordRevision {
   readonly main: Revision;
   readonly sub: number;
+  /** The size of the record, if the caller knows it. */
+  readonly size?: number;
 }
 
 /** A pending `fetch`. `left` is the number of records still missing. */
@@ -270,7 +274,7 @@ export class RecordStore implements Cache {
   }
 
   #get(): void {
-    const misses = this.#queue.splice(0, GET_KEYS_MAX);
+    const misses = this.#queue.splice(0, this.#batchLength());
     const found = this.#unlessReset('get', (values: readonly (Uint8Array | null)[]) => {
       this.#gets--;
       for (let i = 0; i < misses.length; i++) this.#found(misses[i] as Miss, values[i]);
@@ -280,6 +284,15 @@ export class RecordStore implements Cache {
     const keys = misses.map(({ revision }) => this.#rowOf(revision));
     this.#gets++;
     this.engine.get(keys, found);
+  }
+
+  #batchLength(): number {
+    let [length, bytes] = [0, 0];
+    for (const { revision } of this.#queue) {
+      bytes += revision.size ?? 0;
+      if (++length === GET_KEYS_MAX || bytes >= GET_BYTES_MAX) break;
+    }
+    return length;
   }
 
   #rowOf({ main, sub }: RecordRevision): Uint8Array {
@@ -311,6 +324,7 @@ export class RecordStore implements Cache {
       this.#ports.failed(`state: the record of revision ${at.main}.${at.sub} is missing`);
       return false;
     }
+    announcePart(record.length);
     this.#meanBytes += (record.length - this.#meanBytes) * MEAN_SHARE;
     return true;
   }

@@ -1,5 +1,6 @@
 /** Passes the input of a socket to its connection when the overload control allows it. */
 import type { Readable } from 'node:stream';
+import { announcePart } from '@conclave/base';
 import { type InputScheduler, PacedConnection, type PacedTransport } from '@conclave/overload';
 
 /** A read that leaves input in the kernel is a multiple of this, the size of a full TLS record. */
@@ -49,6 +50,7 @@ export class PacedSocket implements PacedTransport {
   }
 
   #received(chunk: Buffer): void {
+    announcePart(chunk.length);
     const earlier = this.#chunk;
     this.#chunk = earlier === null ? chunk : Buffer.concat([earlier, chunk]);
     this.#isFullRead = chunk.length % FULL_READ_BYTES === 0;
