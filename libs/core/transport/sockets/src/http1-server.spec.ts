@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { NO_PROBE } from '@conclave/base';
 import { Http1Server } from './http1-server.js';
 import { createInputScheduler } from './system-input.js';
@@ -32,4 +32,26 @@ test.each([
   await new Promise<void>((resolve) => http.shutdown(0, resolve));
   server.close();
   expect(events).toEqual(expected);
+});
+
+test('a socket that is paused right after it was resumed is not read', async () => {
+  let isReading: unknown;
+  const http = new Http1Server({
+    handler({ socket }, response) {
+      socket.pause().resume().pause();
+      setImmediate(() => {
+        isReading = (socket as unknown as { _handle: { reading: boolean } })['_handle'].reading;
+        response.end();
+      });
+    },
+  });
+  const server = createServer((socket) => http.accept(socket)).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  client.write('PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\n');
+  await once(client, 'data');
+  client.destroy();
+  await new Promise<void>((resolve) => http.shutdown(0, resolve));
+  server.close();
+  expect(isReading).toBe(false);
 });

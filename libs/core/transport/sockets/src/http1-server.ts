@@ -111,8 +111,12 @@ export class Http1Server {
     socket.once('close', () => this.#onClose(socket));
     // A client may half-close after its request and still get an immediate response.
     socket.allowHalfOpen = true;
+    this.#serve(socket);
+  }
+
+  #serve(socket: Duplex): void {
     this.#server.emit('connection', socket);
-    socket.resume();
+    socket.off('resume', keepPaused).on('resume', keepPaused).resume();
     this.#setTimeout(socket, this.#limits.headersMs);
   }
 
@@ -199,9 +203,7 @@ export class Http1Server {
       return;
     }
     socket.unshift(Buffer.concat([headersWithoutUpgrade(request), head]));
-    this.#server.emit('connection', socket);
-    socket.resume();
-    this.#setTimeout(socket, this.#limits.headersMs);
+    this.#serve(socket);
   }
 
   #onClose(socket: Duplex): void {
@@ -215,6 +217,14 @@ export class Http1Server {
     this.#whenEmpty = null;
     whenEmpty?.();
   }
+}
+
+/**
+ * node:http starts reading on the event `resume`, even if the socket has been paused again since. No later
+ * pause would then stop it, so a paused request would buffer its whole body.
+ */
+function keepPaused(this: Duplex): void {
+  if (this.isPaused()) this.emit('pause');
 }
 
 /** Serializes the request line and headers again, without the upgrade headers. */
