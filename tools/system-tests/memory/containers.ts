@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { times } from '../../../apps/e2e/src/testing/extreme/shape-data.js';
 import { httpGet, until } from '../../../apps/e2e/src/testing/process.js';
@@ -20,6 +21,8 @@ export interface Configuration {
 
 /** Detects a hang. A start or a command can process millions of versions. */
 const SLOW_STEP_MS = 300_000;
+/** A member updates its memory metric once per second. */
+const METRIC_AGE_MS = 1_200;
 const LISTEN = '--listen-client-urls=http://0.0.0.0:2379';
 const MEMBER_FLAGS = [
   '--data-dir=/data/member',
@@ -156,6 +159,7 @@ export class Containers {
 
   /** Returns the share of the memory for stored data that is in use on the fullest member. */
   async fullness(): Promise<number> {
+    await pause(METRIC_AGE_MS);
     const ratios = this.members.map(async ({ name, url }) => {
       const { body } = await httpGet(`${url}/metrics`);
       const found = /^conclave_memory_usage_ratio{.*budget="state".*} (.+)$/m.exec(body);

@@ -18,10 +18,14 @@ export type Path = (typeof PATHS)[number];
 const OPERATOR_DEADLINE_MS = 120_000;
 /** The servers may still be working on requests whose clients have left. */
 const RECOVERY_SECONDS = 20;
-/** Above this, the versions that a phase writes could raise the alarm. */
-const FULLNESS_MAX = 0.94;
+/** The history is compacted once earlier phases have added this much, long before it raises the alarm. */
+const EXCESS_FULLNESS_MAX = 0.03;
 const ERRORS_SHOWN = 4;
 const ROOT_USER = { name: 'root', password: 'root' };
+
+async function alarms(client: LoadClient): Promise<unknown[]> {
+  return (await client.call(MaintenanceService.alarm, {})).alarms;
+}
 
 export class MemoryRun {
   /** The names of the steps that have failed. */
@@ -68,9 +72,8 @@ export class MemoryRun {
   async #runPhase(phase: Phase, load: Load, notes: string[]): Promise<void> {
     const { containers, operator, mix, results, server } = load;
     await this.#disableAuth(operator);
-    if ((await containers.fullness()) > FULLNESS_MAX) await compact(operator, mix);
-    await mix.fill(containers, operator, phase.fullness ?? this.#fullness);
-    notes.push(`${Math.round(100 * (await containers.fullness()))}% full`);
+    const fullness = await this.#refill(operator, phase.fullness ?? this.#fullness);
+    notes.push(`${Math.round(100 * fullness)}% full`);
     if (phase.needsAuth) {
       this.#isAuthEnabled = true;
       await operator.call(AuthService.authEnable, {});
@@ -96,6 +99,26 @@ export class MemoryRun {
     if (phase.deletes) await compact(operator, mix);
   }
 
+  async #refill(operator: LoadClient, target: number): Promise<number> {
+    const { containers } = this;
+    // Only a phase that has failed leaves an alarm behind.
+    if (this.failed.length > 0 && (await alarms(operator)).length > 0) {
+      await containers.cli(
+        containers.member,
+        'del',
+        '--prefix',
+        'mix/long/',
+        '--batch-and-compact',
+      );
+      await containers.cli(containers.member, 'alarm', 'disarm');
+      this.#mix.forget('long', 'versions');
+    }
+    const fullness = await this.#mix.fill(containers, operator, target);
+    if (fullness <= target + EXCESS_FULLNESS_MAX) return fullness;
+    await compact(operator, this.#mix);
+    return this.#mix.fill(containers, operator, target);
+  }
+
   /** Opens idle connections, streams and watches. They need not all fit. */
   async #holdWatches({ random, results, server }: Load, metadata: Metadata): Promise<LoadClient[]> {
     const holders = times(50 + random.below(100), () => this.#connect(server));
@@ -117,7 +140,7 @@ export class MemoryRun {
       const { kvs } = await client.call(KvService.range, { key });
       assert.ok(LARGE.equals(kvs[0]!.value), 'the value differs');
     });
-    assert.deepEqual((await client.call(MaintenanceService.alarm, {})).alarms, []);
+    assert.deepEqual(await alarms(client), []);
   }
 
   async #logIn(operator: LoadClient): Promise<Metadata> {

@@ -16,8 +16,10 @@ const WEIGHTS = { short: 3, long: 6, versions: 2, leases: 1, leased: 2, auth: 0.
 export type Kind = keyof typeof WEIGHTS;
 const KINDS = Object.keys(WEIGHTS) as Kind[];
 
-/** A batch takes roughly 100 kB of memory, so a round takes about 1% of the smallest member's. */
-const BATCHES_PER_ROUND = 8;
+/** A batch takes roughly 100 kB, so this many for each MiB of the limit fill about half of a member. */
+const BATCHES_PER_MIB = 2;
+const CONCURRENT_BATCHES = 8;
+const FULLNESS_TOLERANCE = 0.005;
 /** No lease expires during a run. */
 const TTL = 86_400;
 
@@ -55,9 +57,17 @@ export class StoredMix {
       this.#weights.set(kind, (WEIGHTS[kind] * (1 + 2 * random.fraction())) / 3);
   }
 
-  async fill(containers: Containers, client: LoadClient, fullness: number): Promise<void> {
-    while ((await containers.fullness()) < fullness)
-      await Promise.all(times(BATCHES_PER_ROUND, () => this.add(client, this.#scarcestKind())));
+  /** Approaches `target` in decreasing steps, and returns how full the members are. */
+  async fill(containers: Containers, client: LoadClient, target: number): Promise<number> {
+    for (;;) {
+      const fullness = await containers.fullness();
+      if (fullness > target - FULLNESS_TOLERANCE) return fullness;
+      let batches = (target - fullness) * containers.configuration.mib * BATCHES_PER_MIB;
+      const work = async (): Promise<void> => {
+        while (batches-- > 0) await this.add(client, this.#scarcestKind());
+      };
+      await Promise.all(times(CONCURRENT_BATCHES, work));
+    }
   }
 
   /** Records that a phase has removed these kinds, so that `fill` replaces them first. */
