@@ -24,6 +24,8 @@ export const KUBERNETES = {
 
 /** The overload control uses private fields of Node's sockets. */
 const SOCKET_FIELD_TESTS = ['sockets/src/listening-socket'];
+/** The sizes of V8's objects differ between versions. */
+const CALIBRATION_TEST = 'tools/calibration/memory';
 /** Tests of code that depends on the runtime's version. */
 export const RUNTIME_UNIT_TESTS = [
   'private-api.spec',
@@ -35,6 +37,7 @@ export const RUNTIME_UNIT_TESTS = [
   'process/src/socket-calls',
   'grpc/src/server/grpc-server.spec',
   ...SOCKET_FIELD_TESTS,
+  CALIBRATION_TEST,
 ];
 /** Mutual TLS, and the HTTP clients of other languages. */
 const SMOKE_TESTS = [`${E2E}/tls/smoke.spec`, `${E2E}/api/outside-clients.spec`];
@@ -101,7 +104,7 @@ export const GATE_PARTS: readonly Part[] = [
       runUnitTests(pipeline, SHIPPED_NODE, RUNTIME_UNIT_TESTS);
       runEndToEnd(pipeline, OLDEST_NODE, OLDEST_NODE_E2E_TESTS);
       for (const major of SMOKE_TESTED_NODES) {
-        runUnitTests(pipeline, major, SOCKET_FIELD_TESTS);
+        runUnitTests(pipeline, major, [...SOCKET_FIELD_TESTS, CALIBRATION_TEST]);
         runEndToEnd(pipeline, major, SMOKE_TESTS);
       }
     },

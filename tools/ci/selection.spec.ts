@@ -8,7 +8,7 @@ import { Pipeline } from './pipeline.js';
 import { SEARCHES, exhaustiveFiles, searchFor } from './searches.js';
 import { groupParts, selectParts } from './selection.js';
 
-const SPECS = ['libs', 'apps']
+const SPECS = ['libs', 'apps', 'tools/calibration']
   .flatMap((folder) => listFiles(ROOT, folder))
   .filter((file) => file.endsWith('.spec.ts'));
 

@@ -9,7 +9,7 @@ import type { RouterOptions, RouterPorts } from './options.js';
 import { Router } from './router.js';
 
 /** The measured heap for a watch stream and its stream to a member. Other streams need less. */
-const STREAM_BYTES = 3_650;
+const STREAM_BYTES = 4_350;
 /** A request is retained for a retry, while its frames are sent. */
 const REQUEST_COPIES = 2;
 const NO_STATE = { heapBytes: 0, nativeBytes: 0 };

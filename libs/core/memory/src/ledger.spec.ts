@@ -185,8 +185,8 @@ describe('small requests', () => {
     const server = new Server();
     const flood = server.ledger.requests.account();
     expect(tally(server.many(2_000, 10 * KIB, flood))).toEqual({
-      admitted: 1_404,
-      [TOO_MANY]: 596,
+      admitted: 1_340,
+      [TOO_MANY]: 660,
     });
     expect(server.send(10, flood, KEEP_ALIVE).state).toBe('admitted');
     expect(tally(server.many(100, 10 * KIB, server.ledger.requests.account()))).toEqual({
@@ -200,7 +200,7 @@ describe('small requests', () => {
     const gets = server.many(2_000, 10, slow, RANGE);
     const [write, tinyWrite] = server.many(2, 10, slow) as [Call, Call];
     for (const { ticket } of gets) ticket.responds(30 * KIB);
-    expect(tally(gets)).toEqual({ admitted: 948, [TOO_MANY]: 1_052 });
+    expect(tally(gets)).toEqual({ admitted: 918, [TOO_MANY]: 1_082 });
     expect(server.ledger.requests.bytes).toBeLessThan(64 * MIB);
     server.ledger.setAside(8 * MIB);
     expect([write.ticket.responds(60 * KIB), tinyWrite.ticket.responds(100)]).toEqual([

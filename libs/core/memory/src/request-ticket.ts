@@ -13,8 +13,8 @@ import { EtcdError, KvService, METHOD_ROWS_BY_PATH, overloadStatus } from '@conc
 import { RESPONSE_COPIES, RESPONSE_NOT_SENT } from './response-budget.js';
 
 const KIB = 1024;
-/** The objects of a unary call that is queued or in progress. */
-export const CALL_BYTES = 1.5 * KIB;
+/** The objects of a unary call that is queued or in progress, as measured on a gateway. */
+export const CALL_BYTES = 3.5 * KIB;
 /** The largest gRPC message that etcd accepts by default. It is never refused as too large. */
 export const DEFAULT_MESSAGE_BYTES = ETCD_DEFAULTS.maxRequestBytes + 512 * KIB;
 /** A connection that holds no more than this is never refused. */

@@ -94,7 +94,7 @@ describe('a batch', () => {
 
 describe('the permission store', () => {
   /** Four objects: the entry, the permissions and two bounds of one byte. */
-  const ENTRY_BYTES = 4 * 128 + 2 + client('1').id.length;
+  const ENTRY_BYTES = 4 * 208 + 2 + client('1').id.length;
 
   test('evicts the least recently stored entries at its size limit', () => {
     const store = new PermissionStore(2 * ENTRY_BYTES);

@@ -11,7 +11,7 @@ import type { ChangesSinceResponse, ReaderCredentials } from '@conclave/wire';
 import { CREDENTIAL_NAMES } from '../calls/metadata.js';
 
 /** The estimated memory of a map entry or a typed array, excluding its contents. */
-const OBJECT_BYTES = 128;
+const OBJECT_BYTES = 208;
 /** An upper bound on the protobuf framing of one reader. */
 const FRAMING_BYTES = 32;
 

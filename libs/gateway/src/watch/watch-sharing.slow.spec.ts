@@ -172,7 +172,7 @@ test('retained events give way to other memory, and a slow client still misses n
   for (const cache of caches) cache.resize(0);
   expect(bytes()).toBeLessThanOrEqual(2 * 2 ** 20);
   all[0].read();
-  clock.run(5_000);
+  clock.run(60_000);
   for (const client of all) expect(client.seen()).toEqual(expected(model, 2));
 });
 

@@ -46,7 +46,7 @@ import {
 /** The number of watchers that are served in one event-loop iteration. */
 const WATCHERS_PER_ITERATION = 10_000;
 /** The estimated memory of a `SharedEvents`, excluding its events. */
-const OVERHEAD_BYTES = 512;
+const OVERHEAD_BYTES = 800;
 /** With less, even fast clients would return to their own watches, which takes more memory. */
 const RETAINED_BYTES_MIN = 2 * 2 ** 20;
 /** Each refusal of a shared watch makes its clients reopen their streams, so it must be rare. */

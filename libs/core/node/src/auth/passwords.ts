@@ -29,8 +29,8 @@ export interface PasswordOptions {
 /** bcrypt ignores any further bytes. */
 const PASSWORD_BYTES_MAX = 72;
 /** About 65,000 passwords. */
-const CACHE_BYTES = 12 * 1024 * 1024;
-const CACHE_ENTRY_BYTES = 190;
+const CACHE_BYTES = 14 * 1024 * 1024;
+const CACHE_ENTRY_BYTES = 215;
 /** The memory of all waiting callers. Each counts its request and `WAITER_BYTES`. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 const WAITER_BYTES = 1024;

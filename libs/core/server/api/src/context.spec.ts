@@ -1,7 +1,9 @@
 import { NO_PROBE } from '@conclave/base';
+import { fixedMemory } from '@conclave/memory';
 import { KvService, type MethodRow, RangeRequest } from '@conclave/wire';
 import { ApiContext } from './context.js';
-import { API_DEFAULTS, type ApiPorts } from './options.js';
+import { API_DEFAULTS } from './options.js';
+import { Bench } from './testing/bench.js';
 
 test('counts and logs a read that reaches the warning threshold, with its key', () => {
   const counted: string[] = [];
@@ -11,21 +13,16 @@ test('counts and logs a read that reaches the warning threshold, with its key', 
     count: (name: string) => void counted.push(name),
     log: (...line: unknown[]) => void lines.push(line),
   };
-  const replica = {
-    clusterId: 1n,
-    memberId: 2n,
-    nowMs: 0,
-    clock: { wallMs: () => 0, monotonicMs: () => 0 },
-    onLeaderChange: () => undefined,
-    latencies: { reads: 0 },
-  };
-  const ports = { probe, replica } as unknown as ApiPorts;
+  const { ports } = new Bench().api.context;
   const call = {
     engineUs: 0,
     row: KvService.range as unknown as MethodRow,
     request: RangeRequest.encode(RangeRequest.create({ key: Uint8Array.of(0x61) })),
   };
-  const api = new ApiContext({ ...API_DEFAULTS, warningApplyMs: 50 }, ports);
+  const api = new ApiContext(
+    { ...API_DEFAULTS, warningApplyMs: 50, memoryHost: fixedMemory() },
+    { ...ports, probe },
+  );
   api.recordRead(call, 'range', 49, 7);
   expect([counted, lines]).toEqual([[], []]);
   api.recordRead(call, 'range', 50, 7);

@@ -18,7 +18,7 @@ import {
   compareBytes,
   equalBytes,
 } from '@conclave/base';
-import { type Cache, STRING_BYTES, TYPED_ARRAY } from '@conclave/memory';
+import { type Cache, MAP_ENTRY_BYTES, STRING_BYTES, TYPED_ARRAY } from '@conclave/memory';
 import { keyRangeOf } from '@conclave/mvcc';
 import {
   type AuthRoleGrantPermissionRequest,
@@ -121,7 +121,8 @@ export class AuthStore {
   }
 
   get heapBytes(): number {
-    return this.#users.heapBytes + this.#roles.heapBytes;
+    const revisionBytes = MAP_ENTRY_BYTES * this.#passwordRevisions.size;
+    return this.#users.heapBytes + this.#roles.heapBytes + revisionBytes;
   }
 
   get cache(): Cache {

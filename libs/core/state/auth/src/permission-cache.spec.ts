@@ -59,7 +59,7 @@ test('thousands of users share a large role, and the cache stays within its size
   };
   addUsers();
   expect(cache.get('0')?.read.has(keyAt(1_998))).toBe(true);
-  expect(cache.bytes).toBeLessThan(4_000_000);
+  expect(cache.bytes).toBeLessThan(5_000_000);
   cache.resize(500_000);
   expect(cache.bytes).toBeLessThanOrEqual(500_000);
   addUsers();

@@ -15,9 +15,9 @@ const COPIED_PERMISSIONS_MAX = 32;
 /** The entry of a user, if its permissions are another entry's. */
 const ENTRY_BYTES = 60;
 /** Two range sets with their arrays. */
-const SETS_BYTES = 850;
+const SETS_BYTES = 1_150;
 /** The two bounds of a range, and their places in both sets. */
-const RANGE_BYTES = 2 * STRING_BYTES + 48;
+const RANGE_BYTES = 2 * STRING_BYTES + 80;
 
 interface Role {
   readonly permissions: readonly Permission[];

@@ -30,7 +30,7 @@ interface TokenState {
 const SWEEP_MIN = 1_024;
 const REPORTS_PER_TTL = 10;
 /** A token, its state and its entry. The name of its user is shared with the `AuthStore`. */
-const TOKEN_BYTES = 190;
+const TOKEN_BYTES = 240;
 
 export class Tokens {
   /** The use of a token is reported at most once in this interval. */

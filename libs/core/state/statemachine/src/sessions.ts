@@ -79,8 +79,8 @@ export type Admission =
   | { readonly type: 'rejected'; readonly code: ApplyErrorCode };
 
 /** The objects of a session, and of a stored response without its body. */
-const SESSION_BYTES = 400;
-const RESPONSE_BYTES = 200;
+const SESSION_BYTES = 500;
+const RESPONSE_BYTES = 160;
 
 const NEW: Admission = Object.freeze({ type: 'apply' });
 const NO_OWNER: SessionOwner = Object.freeze({ user: '', startMs: 0 });

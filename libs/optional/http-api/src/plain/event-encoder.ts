@@ -45,7 +45,7 @@ export function positionEvent(
 }
 
 const CACHE_BYTES_MAX = 8 * 1024 * 1024;
-const ENTRY_OVERHEAD_BYTES = 512;
+const ENTRY_OVERHEAD_BYTES = 640;
 /** Longer than any response without events, and than any response header. */
 const COMPARED_BYTES = 192;
 

@@ -1,5 +1,8 @@
 import type { HeapItem } from '@conclave/base';
 
+/** From this length, V8's substring retains the whole path, so a name is copied. */
+const SLICED_LENGTH_MIN = 13;
+
 /** A node's expiry. The ID combines its created index and depth, which is unique. */
 export interface Timer extends HeapItem {
   readonly node: V2Node;
@@ -32,7 +35,7 @@ export class V2Node {
     created: number,
     modified = created,
   ) {
-    this.name = name;
+    this.name = name.length < SLICED_LENGTH_MIN ? name : JSON.parse(JSON.stringify(name));
     this.parent = parent;
     this.children = value === null ? new Map() : null;
     this.value = value ?? '';

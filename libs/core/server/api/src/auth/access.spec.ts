@@ -126,7 +126,7 @@ describe('a JWT', () => {
     expect(verify).toHaveBeenCalledTimes(2);
   });
 
-  test('is verified again after 3 MiB of others, which bounds the cache', () => {
+  test('is verified again after 4 MiB of others, which bounds the cache', () => {
     const { access, verify, of } = setUp();
     for (let i = 0; i <= 16_384; i++) access.callerOf(of(`${i}`, null));
     verify.mockClear();

@@ -28,7 +28,7 @@ import {
   NUMBER_MAX,
   equalBytes,
 } from '@conclave/base';
-import { type Cache, CacheMap } from '@conclave/memory';
+import { type Cache, CacheMap, residentBytes } from '@conclave/memory';
 import type { KeyRange, RangeSet } from '@conclave/mvcc';
 import type { ProposalResult, ReplicaView } from '@conclave/replica';
 import type { WatchPermissions } from '@conclave/watch';
@@ -47,7 +47,7 @@ export type AccessErrorCode = AuthErrorCode | 'bad-token';
 /** The number of letters before the index in a simple token. */
 export const TOKEN_LETTERS = 16;
 /** About 4,000 tokens that are signed with RSA. */
-const CLAIMS_CACHED_BYTES = 3 * 2 ** 20;
+const CLAIMS_CACHED_BYTES = 4 * 2 ** 20;
 const CLAIMS_BYTES = 200;
 const BEARER = 'Bearer ';
 
@@ -58,9 +58,10 @@ export class Access {
   /**
    * Caches the claims of verified JWTs, because a signature check costs as much as many requests.
    */
-  readonly #claims = new CacheMap<JwtClaims>(
-    CLAIMS_CACHED_BYTES,
-    (token, { username }) => CLAIMS_BYTES + token.length + username.length,
+  readonly #claims = new CacheMap<JwtClaims>(CLAIMS_CACHED_BYTES, (token, { username }) =>
+    Math.ceil(
+      residentBytes({ heapBytes: CLAIMS_BYTES + token.length + username.length, nativeBytes: 0 }),
+    ),
   );
   readonly #keysOf: (lease: bigint) => Iterable<ByteString>;
 

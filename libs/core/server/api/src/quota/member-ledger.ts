@@ -5,7 +5,7 @@ import type { ApiOptions, ApiPorts } from '../options.js';
 /** The request, the log entry, the stored record and RocksDB's copy exist at the same time. */
 export const REQUEST_COPIES = 4;
 /** The measured heap for a watch stream, which is the largest kind. */
-const STREAM_BYTES = 2_850;
+const STREAM_BYTES = 3_250;
 
 export function memberLedger(
   { memoryHost }: ApiOptions,

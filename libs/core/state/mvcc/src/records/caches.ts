@@ -12,7 +12,7 @@ import { Slab } from '../encoding/record.js';
 // they may be views that keep a larger buffer alive.
 
 /** Estimated memory per record in addition to its bytes: two map entries and the array header. */
-const OVERHEAD_BYTES = 160;
+const OVERHEAD_BYTES = 180;
 
 export type RecordId = number | string;
 

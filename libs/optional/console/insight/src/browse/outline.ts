@@ -19,6 +19,7 @@ import {
   prefixEnd,
   yieldToBackground,
 } from '@conclave/base';
+import { residentBytes } from '@conclave/memory';
 import type {
   ActiveRead,
   IndexReader,
@@ -99,7 +100,7 @@ export class Outline {
     let bytes = 0;
     for (const mark of marks) bytes += MARK_BYTES + mark.length;
     for (const name of folders.keys()) bytes += FOLDER_BYTES + name.length;
-    return bytes;
+    return residentBytes({ heapBytes: bytes, nativeBytes: 0 });
   }
 
   /** False if the outline must be rebuilt or its revision was compacted. */
