@@ -18,7 +18,8 @@ export const SLOW_READER_MS = 3_000;
 const SLOW_WINDOW_BYTES = 16 * 1024;
 const WINDOW_BYTES = 2 ** 20;
 
-const TIMEOUT = /^(DeadlineExceeded|SDK timeout|HTTP 408)|etcdserver: request timed out/;
+const TIMEOUT =
+  /^(DeadlineExceeded|SDK timeout|HTTP 408)|request timed out|context deadline exceeded/;
 /** A lost connection is not a refusal, because the client cannot tell whether a write was applied. */
 const REFUSAL = new RegExp(
   '^(ResourceExhausted|SDK resource-exhausted|HTTP 429)|etcdserver: too many requests|' +
