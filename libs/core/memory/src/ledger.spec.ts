@@ -304,7 +304,7 @@ test.each([128, 256, 512, 1_024, 65_536])(
     const limits = { totalBytes: mib * MIB, heapBytes: 256 * MIB };
     for (const { usable, lasting, state } of [memberPlan(limits), gatewayPlan(limits)]) {
       expect(usable.totalBytes).toBeLessThan(limits.totalBytes);
-      expect(usable.totalBytes - lasting.totalBytes).toBeGreaterThan(16 * MIB);
+      expect(usable.totalBytes - lasting.totalBytes).toBeGreaterThan(4 * MIB);
       expect(lasting.totalBytes).toBeGreaterThanOrEqual(state.totalBytes);
     }
   },

@@ -39,6 +39,8 @@ const IDLE_MEMBER_BYTES = 48 * MIB;
 const WORKING_BYTES = 36 * MIB;
 /** The part of a large limit, and of a small one, that replaces `WORKING_BYTES`. */
 const WORKING_SHARE = { min: 0.04, max: 1 / 7 };
+/** The rest of the working memory is for the allocator's free space, and for the program's code. */
+const COUNTED_SHARE = 1 / 3;
 /** Above this share, V8 ends a process that spends most of its time on collections. */
 const HEAP_SHARE = 0.8;
 /** The program, the objects of the caches and the requests in progress. */
@@ -100,7 +102,7 @@ function planOf(
     limitBytes: limits.totalBytes,
     usable: {
       heapBytes: limits.heapBytes - STARTED_HEAP_BYTES,
-      totalBytes: lastingBytes + workingBytes,
+      totalBytes: lastingBytes + COUNTED_SHARE * workingBytes,
     },
     lasting: { heapBytes, totalBytes: lastingBytes },
     state: { heapBytes, totalBytes: stateBytes },

@@ -77,8 +77,11 @@ export class RequestBudget implements RequestMemory, TicketBook {
     return this.#room.fits({ heapBytes: 0, nativeBytes: bytes });
   }
 
+  /** The share of the admitted messages is not lent, even if the backstop keeps them below it. */
   hasRoomForLarge(moreBytes: number): boolean {
-    return this.bytes + moreBytes <= LARGE_SHARE * this.#room.roomBytes;
+    const { roomBytes } = this.#room;
+    const unusedBytes = Math.max(0, RESERVED_SHARE * roomBytes - this.#reservedBytes);
+    return this.bytes + unusedBytes + moreBytes <= LARGE_SHARE * roomBytes;
   }
 
   reserve(ticket: Ticket): boolean {

@@ -18,7 +18,7 @@ export const CALL_BYTES = 3.5 * KIB;
 /** The largest gRPC message that etcd accepts by default. It is never refused as too large. */
 export const DEFAULT_MESSAGE_BYTES = ETCD_DEFAULTS.maxRequestBytes + 512 * KIB;
 /** A connection that holds no more than this is never refused. */
-const GUARANTEED_BYTES = 8 * KIB;
+const GUARANTEED_BYTES = 16 * KIB;
 /** A connection may grow while it holds at most this many times what is free, as in `ClientBudget`. */
 const FREE_FACTOR = 8;
 /** Such a response needs no more than its request did. On a link, such a request is never refused. */

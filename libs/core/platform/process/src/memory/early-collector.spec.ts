@@ -116,6 +116,20 @@ describe('EarlyCollector', () => {
     expect(scavenge).toHaveBeenCalledTimes(scavenges);
   });
 
+  it.each([
+    [256, 0],
+    [Infinity, 1],
+  ])(
+    "with a hard limit of %d MiB, the program's files cause %i collections",
+    (hard, collections) => {
+      const collect = jest.fn(() => 0);
+      const sizes = { residentBytes: () => 230 * MIB, anonymousBytes: () => 150 * MIB };
+      const memory = { ...sizes, oldSpaceBytes: () => 0, collect, scavenge() {}, trim() {} };
+      new EarlyCollector(256 * MIB, memory, hard * MIB).beforeAllocating(MIB);
+      expect(collect).toHaveBeenCalledTimes(collections);
+    },
+  );
+
   it('has freed dead buffers when a collection returns', () => {
     const memory = processMemory();
     const buffers = Array.from({ length: 4 }, () => new ArrayBuffer(16 * MIB));

@@ -59,7 +59,7 @@ export class EarlyCollector {
   beforeAllocating(bytes: number): number {
     const memory = this.#memory;
     this.#unscavengedBytes += bytes;
-    const residentBytes = memory.residentBytes();
+    const residentBytes = this.#usedBytes();
     this.#lowestBytes = Math.min(this.#lowestBytes, residentBytes);
     const spareBytes = THRESHOLD_SHARE * this.#limitBytes - residentBytes - bytes;
     if (spareBytes < 0 && this.#unscavengedBytes >= SCAVENGE_SHARE * this.#limitBytes) {
@@ -77,9 +77,17 @@ export class EarlyCollector {
       // A process grows again after a trim, so trimming every time would cause continual collections.
       const hasFreedMuch = memory.collect() >= GROWTH_SHARE * this.#limitBytes;
       if (isCritical || (hasFreedMuch && residentBytes < TRIMMED_BYTES_MAX)) memory.trim();
-      this.#lowestBytes = memory.residentBytes();
+      this.#lowestBytes = this.#usedBytes();
     }
     return spareBytes;
+  }
+
+  /** At a limit that it enforces, the kernel reclaims the program's files. They then do not count. */
+  #usedBytes(): number {
+    const residentBytes = this.#memory.residentBytes();
+    const isEnforced = this.#limitBytes >= this.#hardLimitBytes;
+    if (!isEnforced || residentBytes < this.#limitBytes / 2) return residentBytes;
+    return this.#memory.anonymousBytes() || residentBytes;
   }
 }
 

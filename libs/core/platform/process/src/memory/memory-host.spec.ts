@@ -26,7 +26,7 @@ test("follows the container's limit, while the heap keeps the limit that it star
   const planAt = container();
   const [before, after] = [planAt(256), planAt(1_024)];
   expect(after.state.totalBytes).toBeGreaterThan(before.state.totalBytes + 700 * MIB);
-  expect(after.usable.totalBytes).toBeCloseTo(before.usable.totalBytes + 768 * MIB);
+  expect(after.usable.totalBytes).toBeGreaterThan(before.usable.totalBytes + 700 * MIB);
   expect(after.state.heapBytes).toBe(before.state.heapBytes);
   expect(planAt(256)).toEqual(before);
 });

@@ -4,7 +4,6 @@ import { DeleteRangeRequest, EtcdError, KvService, PutRequest, RangeRequest } fr
 import type { RequestOp, TxnRequest } from '@conclave/wire';
 import { Bench, requestBytes } from '../testing/bench.js';
 import { SecuredBench } from '../testing/secured-bench.js';
-import { DELETE_RESERVE_BYTES } from './write-memory.js';
 
 const MIB = 2 ** 20;
 const OK = '0 ';
@@ -48,7 +47,7 @@ function limit<B extends Bench>(bench: B, freeBytes: number, heapBytes = Infinit
 /** Stores 30,000 keys. Deleting one needs 72 bytes. */
 function filled<B extends Bench>(bench: B, freeBytes: number): B {
   limit(bench, Infinity).ok(TXN, { success: times(30_000, put) });
-  return limit(bench, DELETE_RESERVE_BYTES + freeBytes);
+  return limit(bench, freeBytes);
 }
 
 /** Returns the fields of the lines that the member logs from now on. */
@@ -121,7 +120,7 @@ test('deletes that have not reached the engine count too', () => {
 test('keys with many versions need more memory to delete', () => {
   const bench = filled(new Bench(), Infinity);
   for (let i = 0; i < 8; i++) bench.ok(TXN, { success: times(1_000, put) });
-  limit(bench, DELETE_RESERVE_BYTES + 72 * 20_000);
+  limit(bench, 72 * 20_000);
   expect(bench.status(DELETE, keys(0, 11_000))).toMatch(/too little memory/);
   bench.ok(DELETE, keys(1_000, 12_000));
 });

@@ -36,8 +36,6 @@ const DELETED_KEY_BYTES = 31;
 const OBJECT_KEY_BYTES = 80;
 /** Measured. It covers the replaced buffers of the index, and the rows on their way to RocksDB. */
 const DELETE_OVERHEAD = 1.8;
-/** A delete cannot wait or pause, so it leaves this much for other requests and for RocksDB's compactions. */
-export const DELETE_RESERVE_BYTES = 24 * 2 ** 20;
 /** The keys from which the average cost is estimated. This bounds the time of the check. */
 const SAMPLED_KEYS = 1_024;
 /** The advised part of the largest delete, which still fits when the tombstones have taken some memory. */
@@ -78,7 +76,7 @@ export class WriteMemory {
     const { keys, largest } = this.#count(ranges);
     if (keys <= SMALL_DELETE_KEYS) return true;
     const bytesPerKey = DELETE_OVERHEAD * this.#bytesPerKey(largest);
-    const keysMax = (this.#ledger.free.totalBytes - DELETE_RESERVE_BYTES) / bytesPerKey;
+    const keysMax = this.#ledger.free.totalBytes / bytesPerKey;
     if (keys + machine.store.unwrittenDeletions <= keysMax) {
       call.onFinished(this.#ledger.setAside(Math.ceil(keys * bytesPerKey)));
       return true;
