@@ -12,7 +12,7 @@ function container() {
     machineBytes: 8_192 * MIB,
     heapSizeLimit: 448 * MIB,
     nodeOptions: '',
-    read: (path) => (limitMib > 0 && path === '/proc/self/cgroup' ? '0::/\n' : ''),
+    read: (path) => (limitMib > 0 && path.endsWith('self/cgroup') ? '0::/\n' : ''),
   });
   const configured = { bytes: 256 * MIB, source: 'cgroup' } as const;
   const host = memoryHost((limits) => memberPlan(limits, configured), sources);

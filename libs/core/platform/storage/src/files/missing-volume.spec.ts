@@ -4,7 +4,7 @@ import { temporaryDirectory } from '../testing/temporary.js';
 import { rejectMissingVolume } from './missing-volume.js';
 
 const ROOT_MOUNT = '1 0 8:1 / / rw shared:1 - ext4 /dev/a rw\n';
-/** These return a line of `/proc/self/mountinfo`. */
+/** These return a line in the format of `mountinfo`. */
 const mount = (point: string, type = 'nfs', ids = '2 1'): string =>
   `${ids} 0:${ids[0]} / @/${point} rw - ${type} host:/share rw\n`;
 const bind = (source: string, point: string, ids = '3 1 8:1', rest = 'ext4 /dev/a rw'): string =>
