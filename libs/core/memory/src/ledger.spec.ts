@@ -3,7 +3,7 @@ import { testSeed } from '@conclave/testkit';
 import { EtcdError } from '@conclave/wire';
 import { MemoryLedger } from './ledger.js';
 import { fixedMemory, gatewayPlan, memberPlan } from './plan.js';
-import { RESPONSE_NOT_SENT, ResponseBudget } from './response-budget.js';
+import { ResponseBudget } from './response-budget.js';
 
 const KIB = 1024;
 const MIB = KIB * KIB;
@@ -194,20 +194,17 @@ describe('small requests', () => {
     });
   });
 
-  test('unread responses count, and the refusal of one says whether to repeat the request', () => {
+  test('unread responses count, and only those of reads are refused', () => {
     const server = new Server();
     const slow = server.ledger.requests.account();
     const gets = server.many(2_000, 10, slow, RANGE);
-    const [write, tinyWrite] = server.many(2, 10, slow) as [Call, Call];
+    const write = server.send(10, slow, '/etcdserverpb.KV/Txn');
+    const tinyGet = server.send(10, slow, RANGE);
     for (const { ticket } of gets) ticket.responds(30 * KIB);
     expect(tally(gets)).toEqual({ admitted: 918, [TOO_MANY]: 1_082 });
     expect(server.ledger.requests.bytes).toBeLessThan(64 * MIB);
     server.ledger.setAside(8 * MIB);
-    expect([write.ticket.responds(60 * KIB), tinyWrite.ticket.responds(100)]).toEqual([
-      false,
-      true,
-    ]);
-    expect(write.state).toBe(`${Status.DATA_LOSS} ${RESPONSE_NOT_SENT}`);
+    expect([write.ticket.responds(60 * KIB), tinyGet.ticket.responds(100)]).toEqual([true, true]);
     expect(server.send(10, undefined, RANGE).ticket.responds(60 * KIB)).toBe(true);
   });
 

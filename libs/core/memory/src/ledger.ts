@@ -4,7 +4,7 @@
  * Every refusal follows from counts and fixed sizes, so it does not depend on garbage. The measured usage is
  * only a backstop, which shrinks the caches and delays large requests and responses.
  */
-import { type Probe, type Scheduler, announceAllocation, announcePart } from '@conclave/base';
+import { type Probe, type Scheduler, announceAllocation } from '@conclave/base';
 import { Caches } from './caches.js';
 import { ClientBudget } from './client-budget.js';
 import { type Footprint, type MemoryCapacity, memoryShare, residentBytes } from './footprint.js';
@@ -47,6 +47,7 @@ export class MemoryLedger implements RequestRoom {
   readonly requests: RequestBudget;
   readonly caches = new Caches();
   roomBytes = 0;
+  setAsideBytes = 0;
   readonly #ports: LedgerPorts;
   #plan: MemoryPlan;
   #usedBytes = 0;
@@ -112,9 +113,14 @@ export class MemoryLedger implements RequestRoom {
 
   /** Takes memory for work that cannot wait, and returns a function that releases it. */
   setAside(bytes: number): () => void {
-    this.requests.count(bytes);
+    const count = (change: number): void => {
+      this.setAsideBytes += change;
+      this.requests.count(change);
+    };
+    count(bytes);
     this.reserved(bytes);
-    return () => this.requests.count(-bytes);
+    announceAllocation(bytes);
+    return () => count(-bytes);
   }
 
   get spareBytes(): number {
@@ -122,7 +128,6 @@ export class MemoryLedger implements RequestRoom {
   }
 
   reserved(bytes: number): void {
-    announcePart(bytes);
     this.#unmeasuredBytes += bytes;
     if (this.#unmeasuredBytes < UPDATE_SHARE * this.#plan.limitBytes) return;
     this.#measure();

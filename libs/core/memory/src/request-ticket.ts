@@ -9,8 +9,8 @@ import {
   type TicketHolder,
   announcePart,
 } from '@conclave/base';
-import { EtcdError, KvService, METHOD_ROWS_BY_PATH, overloadStatus } from '@conclave/wire';
-import { RESPONSE_COPIES, RESPONSE_NOT_SENT } from './response-budget.js';
+import { EtcdError, METHOD_ROWS_BY_PATH, overloadStatus } from '@conclave/wire';
+import { RESPONSE_COPIES } from './response-budget.js';
 
 const KIB = 1024;
 /** The objects of a unary call that is queued or in progress, as measured on a gateway. */
@@ -152,9 +152,10 @@ export class Ticket implements RequestTicket {
     if (this.#isStream || this.#state === 'released') return true;
     this.#leave();
     announcePart(length);
-    if (length <= TINY_BYTES || this.#holdSmall(CALL_BYTES + RESPONSE_COPIES * length)) return true;
-    if (this.#method === KvService.range.path) return this.#refuse();
-    return this.#abort(Status.DATA_LOSS, RESPONSE_NOT_SENT);
+    if (length <= TINY_BYTES) return true;
+    // Only a read may be refused now, because anything else may have been applied.
+    const isRead = METHOD_ROWS_BY_PATH.get(this.#method)?.rule.kind === 'read';
+    return this.#holdSmall(CALL_BYTES + RESPONSE_COPIES * length, !isRead) || this.#refuse();
   }
 
   release(): void {
@@ -180,9 +181,9 @@ export class Ticket implements RequestTicket {
     } else if (this.#ageMs >= (this.#state === 'waiting' ? WAIT_MS : STALLED_MS)) this.#refuse();
   }
 
-  #holdSmall(bytes: number): boolean {
+  #holdSmall(bytes: number, isForced = false): boolean {
     const account = this.#account;
-    if (bytes > this.#smallBytes && !account.mayGrow(this.#smallBytes)) return false;
+    if (!isForced && bytes > this.#smallBytes && !account.mayGrow(this.#smallBytes)) return false;
     account.count(bytes - this.#smallBytes);
     this.#smallBytes = bytes;
     return true;

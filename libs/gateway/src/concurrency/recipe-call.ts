@@ -243,6 +243,7 @@ class RoutedRecipeCall implements RecipeCall, UnaryServerCall, Timer {
 }
 
 function isTransient({ code, text }: CallRejection): boolean {
-  const isOverload = code === Status.RESOURCE_EXHAUSTED && text !== EtcdError.NO_SPACE;
+  // A member of 0.7.0 appends advice.
+  const isOverload = code === Status.RESOURCE_EXHAUSTED && !text.startsWith(EtcdError.NO_SPACE);
   return isOverload || code === Status.UNAVAILABLE;
 }

@@ -44,13 +44,18 @@ export class BodyReader {
     if (length !== null && length > bodyBytesMax) return done('too-large');
     const chunks: Buffer[] = [];
     let bytes = 0;
-    let isReading = true;
+    let state: 'reading' | 'waiting' | 'complete' | 'over' = 'reading';
     const ticket = this.#memory.account().ticket('', {
-      admitted: () => void request.resume(),
+      admitted() {
+        const isComplete = state === 'complete';
+        state = 'reading';
+        if (isComplete) onEnd();
+        else request.resume();
+      },
       abort: (code) => end(code === Status.INVALID_ARGUMENT ? 'too-large' : 'too-many'),
     });
     const stop = (): void => {
-      isReading = false;
+      state = 'over';
       clearTimeout(timer);
       request.off('data', onData).off('end', onEnd).off('close', onClose).resume();
     };
@@ -62,7 +67,9 @@ export class BodyReader {
       done(body);
     };
     const admit = (): void => {
-      if (!ticket.admits(bytes, length) && isReading) request.pause();
+      if (ticket.admits(bytes, length) || state === 'over') return;
+      state = 'waiting';
+      request.pause();
     };
     const onData = (chunk: Buffer): void => {
       bytes += chunk.length;
@@ -75,10 +82,15 @@ export class BodyReader {
       ticket.release();
       closed?.();
     };
-    const onEnd = (): void =>
-      end(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks));
+    // A paused request still ends if its last chunk has been read.
+    const onEnd = (): void => {
+      if (state !== 'waiting')
+        return end(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks));
+      state = 'complete';
+      request.off('close', onClose);
+    };
     const timer = setTimeout(() => end('too-slow'), bodyMs).unref();
-    response.once('close', () => ticket.release());
+    response.once('close', () => (state === 'over' ? ticket.release() : onClose()));
     request.on('data', onData).once('end', onEnd).once('close', onClose);
     admit();
   }

@@ -87,6 +87,7 @@ export class MuxServerCall
     this.begin(handler);
     if (this.#isFinished) return;
     this.#admit(message.length, true);
+    if (this.#isFinished) return;
     if (this.#awaitsMemory) this.#input().data(message, true);
     else this.message(message.length <= COPY_BYTES_MAX ? copyOf(message) : message);
     if (this.#in === null) this.#notifyHalfClosed();
@@ -179,6 +180,7 @@ export class MuxServerCall
     const bytes = (this.#receivedBytes += fragmentBytes);
     this.#isInsideMessage = !isLast;
     this.#awaitsMemory = !this.#ticket.admits(bytes, isLast ? bytes : null);
+    if (this.#isFinished) return;
     if (this.#awaitsMemory) this.#input().pause();
     else if (isLast) this.#receivedBytes = 0;
   }

@@ -16,7 +16,7 @@ import { FakeEventLoop, TEST_CALLS, TestSocket } from './testing/pair.js';
 const KIB = 1024;
 const OPTIONS = { ...TEST_CALLS, callsMax: 1_000, linkBytesMax: 2 ** 30 };
 
-function connect(account: RequestAccount) {
+function connect(account: RequestAccount, linkBytesMax = OPTIONS.linkBytesMax) {
   const loop = new FakeEventLoop();
   const [near, far] = TestSocket.pair(loop);
   const pending: ((responseBytes: number) => void)[] = [];
@@ -30,7 +30,7 @@ function connect(account: RequestAccount) {
   };
   const handler = { unary: () => unary, open: collectUnary.bind(null, unary) };
   const client = new MuxClient(near, OPTIONS, { members() {}, closed() {} }, loop.ports);
-  const server = new MuxServer(far, OPTIONS, handler, peerAt(''), () => {}, {
+  const server = new MuxServer(far, { ...OPTIONS, linkBytesMax }, handler, peerAt(''), () => {}, {
     ...loop.ports,
     account,
   });
@@ -86,6 +86,27 @@ test('a larger request in one frame waits for its ticket', () => {
   holders[0]?.admitted();
   loop.run();
   expect(pending).toHaveLength(1);
+});
+
+test('refused requests leave nothing in the buffers of the link', () => {
+  let isFull = true;
+  const account: RequestAccount = {
+    ticket: (_method, holder) => ({
+      ...UNCOUNTED_TICKET,
+      admits(bytes) {
+        if (isFull && bytes > 0) holder.abort(Status.RESOURCE_EXHAUSTED, 'refused');
+        return !isFull || bytes === 0;
+      },
+    }),
+    admits: () => true,
+    hold() {},
+    free() {},
+  };
+  const { pending, results, send } = connect(account, 100 * KIB);
+  for (let i = 0; i < 5; i++) send(30 * KIB);
+  isFull = false;
+  send(30 * KIB);
+  expect([results, pending.length]).toEqual([Array(5).fill('refused'), 1]);
 });
 
 test('responses behind a long backlog need a ticket, which may refuse them', () => {

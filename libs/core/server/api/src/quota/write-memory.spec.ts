@@ -109,6 +109,14 @@ test('a large delete holds its memory until it has been applied', () => {
   expect(counted.mock.calls).toEqual([[720_000], [-720_000]]);
 });
 
+test('deletes that have not been applied count too', () => {
+  const bench = filled(new Bench(), 72 * 20_000);
+  const release = bench.api.ledger.setAside(72 * 12_000);
+  expect(bench.status(DELETE, keys(0, 9_000))).toBe('8 etcdserver: too many requests');
+  release();
+  bench.ok(DELETE, keys(0, 9_000));
+});
+
 test('deletes that have not reached the engine count too', () => {
   const bench = filled(new Bench(), 72 * 20_000);
   const { store } = bench.replica.machine;

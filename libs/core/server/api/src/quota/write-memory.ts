@@ -77,7 +77,8 @@ export class WriteMemory {
     if (keys <= SMALL_DELETE_KEYS) return true;
     const bytesPerKey = DELETE_OVERHEAD * this.#bytesPerKey(largest);
     const keysMax = this.#ledger.free.totalBytes / bytesPerKey;
-    if (keys + machine.store.unwrittenDeletions <= keysMax) {
+    const earlierKeys = machine.store.unwrittenDeletions + this.#ledger.setAsideBytes / bytesPerKey;
+    if (keys + earlierKeys <= keysMax) {
       call.onFinished(this.#ledger.setAside(Math.ceil(keys * bytesPerKey)));
       return true;
     }
