@@ -6,12 +6,16 @@ import {
   etcdctl,
 } from '../testing/cluster/cluster.js';
 import { haveEpochs } from '../testing/cluster/membership.js';
+import { freePorts } from '../testing/ports.js';
 import { runApp, until } from '../testing/process.js';
 
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-async function read({ clientUrl }: GatewaySlot, timeout: string): Promise<string> {
+async function read(
+  { clientUrl }: Pick<GatewaySlot, 'clientUrl'>,
+  timeout: string,
+): Promise<string> {
   const args = ['get', 'key', '--consistency=s', `--command-timeout=${timeout}`];
   const { stdout, stderr } = await etcdctl(clientUrl, args);
   return stdout + stderr;
@@ -32,13 +36,20 @@ async function missAuthentication(): Promise<[MemberSlot, ...MemberSlot[]]> {
   return [member, other, third];
 }
 
+/** A gateway that also listed the stopped members would wait for them. */
+async function gatewayOfOnly({ peerUrl }: MemberSlot): Promise<Pick<GatewaySlot, 'clientUrl'>> {
+  const clientUrl = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+  cluster.spawnGateway('lone', clientUrl, [`--endpoints=${peerUrl}`]);
+  return { clientUrl };
+}
+
 test('it serves no gateway until it has caught up', async () => {
   cluster = await TestCluster.start({ members: 3, flags: ['--bcrypt-cost=4'] });
   const [member, ...others] = await missAuthentication();
   await Promise.all(others.map(({ process }) => process.stop('SIGKILL')));
   // The member then keeps waiting for a leader.
   cluster.startMember(member, ['--election-timeout=50000']);
-  const gateway = await cluster.newGateway('gateway');
+  const gateway = await gatewayOfOnly(member);
   // A gateway does not retry this call, so it shows the member's rejection.
   await until('the member rejects a call', async () => {
     const { stderr } = await runApp('cli', ['defrag', '--endpoints', gateway.clientUrl]);
@@ -63,7 +74,7 @@ test('without a quorum, it serves only a gateway that has never seen authenticat
   await until('the gateway ignores it', () =>
     gateway.process.output.includes('enabling of authentication'),
   );
-  const uninformed = await cluster.newGateway('gateway');
+  const uninformed = await gatewayOfOnly(member);
   const [known, unknown] = await Promise.all([read(gateway, '2s'), read(uninformed, '30s')]);
   expect([known.includes('secret'), unknown]).toEqual([false, 'key\nsecret\n']);
 });
