@@ -24,7 +24,9 @@ const TIMEOUT =
 const REFUSAL = new RegExp(
   '^(ResourceExhausted|SDK resource-exhausted|HTTP 429)|etcdserver: too many requests|' +
     'too many large responses|too many password checks|too little memory to delete|' +
-    'no memory for more watches|ended the stream to free memory',
+    'no memory for more watches|ended the stream to free memory|' +
+    // The events of v2 writes must fit into memory.
+    '"errorCode":300.*(request is too large|database space exceeded)',
 );
 
 function describe(error: unknown): string {

@@ -51,7 +51,7 @@ export { editDistance } from './text/edit-distance.js';
 export { CONTAINS_NUL, type FileText, fileEncoding, fileText } from './text/file-text.js';
 export { describeYamlError, hideSecrets, secretFileError } from './text/hide-secrets.js';
 export { secretText, trimSecret } from './text/secret-text.js';
-export { jsonText, quoteText, quotedBytes } from './text/quote-text.js';
+export { jsonText, quoteText, quotedBytes, quotedLengthMax } from './text/quote-text.js';
 export { ResponseCache, keyHash } from './collections/response-cache.js';
 export { ChunkedMessage } from './calls/chunked-message.js';
 export { type MessageSource, StreamedMessage } from './calls/streamed-message.js';

@@ -106,6 +106,12 @@ export class MemoryLedger implements RequestRoom {
     return false;
   }
 
+  /** Reports whether the state may grow by this much without taking what clients and requests need. */
+  canKeep(bytes: number): boolean {
+    const heldBytes = residentBytes(this.#ports.state()) + residentBytes(this.clients.footprint);
+    return heldBytes + bytes <= this.#plan.lasting.totalBytes;
+  }
+
   /** Returns how many rows of at most this size a scan may read before it knows their sizes. */
   scanRows(rowBytesMax: number): number {
     return Math.max(SCAN_ROWS_MIN, Math.floor((SCANNED_SHARE * this.roomBytes) / rowBytesMax));

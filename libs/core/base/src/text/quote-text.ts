@@ -23,6 +23,19 @@ export function quotedBytes(text: string): Uint8Array {
   return UNSAFE.test(text) ? escapeUnsafe(bytes) : bytes;
 }
 
+/** Returns an upper bound for the length of `quotedBytes(text)`, without allocating. */
+export function quotedLengthMax(text: string): number {
+  let length = 2;
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    // Line separators and unpaired surrogates are escaped.
+    if (code >= 0x80) length += code >> 1 === 0x1014 || code >> 11 === 0x1b ? 6 : 3;
+    else if (code < 0x20) length += 6;
+    else length += code === 0x22 || code === 0x5c ? 2 : 1 + (GROWTH[code] as number);
+  }
+  return length;
+}
+
 /** Works on bytes, because `String.replace` allocates for every match. */
 function escapeUnsafe(bytes: Uint8Array): Uint8Array {
   let length = bytes.length;

@@ -39,6 +39,11 @@ export class EventWindow {
     return this.#bytes;
   }
 
+  /** The bytes that can be added before the oldest events make room. */
+  get spareBytes(): number {
+    return BYTES_MAX - this.#bytes;
+  }
+
   get start(): number {
     return this.#start;
   }

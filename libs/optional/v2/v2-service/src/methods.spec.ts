@@ -1,6 +1,7 @@
 import { decodeUtf8 } from '@conclave/base';
+import { fixedMemory } from '@conclave/memory';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
-import { V2Request, V2Response, V2Service } from '@conclave/wire';
+import { V2Request, V2Response, V2Service, EtcdError } from '@conclave/wire';
 import { Bench, type TestCall } from '../../../../core/server/api/src/testing/bench.js';
 import { SecuredBench } from '../../../../core/server/api/src/testing/secured-bench.js';
 import { v2StoreOf } from './v2-keys.js';
@@ -51,6 +52,25 @@ test('returns a store error as a response with the current index', () => {
   expect(bench.status(DO, { method: 'SYNC', time: 2n ** 62n })).toBe(
     '2 etcdserver: unknown method',
   );
+});
+
+test('large events must fit into memory, and small writes and deletes always do', () => {
+  const kB = (n: number) => ({ heapBytes: Infinity, totalBytes: n * 1_000 });
+  const plan = { ...fixedMemory().plan(), lasting: kB(200), usable: kB(640) };
+  const bench = new Bench({ memoryHost: { plan: () => plan, usedBytes: () => 0 } });
+  bench.replica.raiseFeature(FEATURE_SUPPORTED);
+  const status = (val: string, path = '/a') => bench.status(DO, { method: 'PUT', path, val });
+  const large = 'v'.repeat(20_000);
+  expect(status('<'.repeat(30_000))).toBe(`3 ${EtcdError.REQUEST_TOO_LARGE}`);
+  const release = bench.api.ledger.setAside(600_000);
+  expect(status(large)).toBe(`8 ${EtcdError.TOO_MANY_REQUESTS}`);
+  release();
+  const noSpace = `8 ${EtcdError.NO_SPACE}`;
+  expect([1, 2, 3, 4, 5].map(() => status(large))).toEqual(['0 ', '0 ', '0 ', '0 ', noSpace]);
+  expect(bench.ok(DO, { method: 'DELETE', path: '/a' }).error).toBeNull();
+  // Newer events displace the large ones.
+  for (let i = 0; i < 1_000; i++) expect(status('', '/b')).toBe('0 ');
+  expect([status(large), bench.api.ledger.setAsideBytes]).toEqual(['0 ', 0]);
 });
 
 test('measures a TTL with the clock of the member instead of the caller', () => {

@@ -18,7 +18,7 @@ import {
   putNumber,
   sizeOfNumber,
 } from '@conclave/wire';
-import { Status, concatBytes, hexId, quoteText } from '@conclave/base';
+import { Status, concatBytes, hexId, quoteText, quotedLengthMax } from '@conclave/base';
 import { type ApiContext, ServerStreamingCall, type UnaryCall } from '@conclave/api';
 import { v2StoreOf } from './v2-keys.js';
 import type { V2Times } from './v2-times.js';
@@ -26,6 +26,8 @@ import type { V2Times } from './v2-times.js';
 const NS_PER_MS = 1_000_000n;
 /** Every member holds all v2 keys in memory. */
 const KEYS_BYTES_MAX = 512 * 1024 * 1024;
+/** A full history of events with shorter values takes little memory. */
+const SMALL_EVENT_LENGTH = 4_096;
 const EVENT_FIELD = 4;
 
 export function doV2(api: ApiContext, call: UnaryCall, body: Uint8Array, times: V2Times): void {
@@ -113,12 +115,24 @@ function change(api: ApiContext, call: UnaryCall, request: V2Request): void {
     const cost = request.path.length + request.val.length;
     if (!api.quotas.admitV2(call, cost) || !api.space.admit(call, cost)) return;
     if (v2StoreOf(api.replica.machine).bytes + cost > KEYS_BYTES_MAX) return call.fail('no-space');
+    if (!admitEvent(api, call, request)) return;
   }
   const body = V2Request.encode(rebaseExpiration(request, nowNs(api.replica)));
   api.write(call, RequestField.V2, body, (response) => {
     // Concatenating protobuf messages merges them: the applied result, and the Raft index and term.
     call.reply(concatBytes([response, v2Response(api, {})]));
   });
+}
+
+/** An event has the new and the previous value as JSON. A refresh keeps the value, and must not fail. */
+function admitEvent(api: ApiContext, call: UnaryCall, { path, val, refresh }: V2Request): boolean {
+  if (refresh === true) return true;
+  const store = v2StoreOf(api.replica.machine);
+  const node = store.nodeAt(path);
+  const previous = node instanceof V2StoreError ? '' : node.value;
+  if (val.length + previous.length <= SMALL_EVENT_LENGTH) return true;
+  const bytes = quotedLengthMax(val) + quotedLengthMax(previous);
+  return api.writeMemory.admitEvent(call, bytes, Math.min(bytes, store.window.spareBytes));
 }
 
 /** Rebases the expiration time from the caller's clock to this member's clock. */

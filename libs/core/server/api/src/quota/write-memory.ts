@@ -1,6 +1,6 @@
 /**
- * Refuses a write that needs more memory than its size shows, and more than is free: a wide transaction or a
- * large range delete.
+ * Refuses a write that needs more memory than its size shows, and more than is free: a wide transaction, a
+ * large range delete or a large v2 event.
  *
  * The costs are near the least that was measured, so that a request that fits is not refused. The status is
  * INVALID_ARGUMENT, which no client retries. No alarm is raised, because smaller requests still fit.
@@ -96,6 +96,22 @@ export class WriteMemory {
         `run conclavectl del with --batch-and-compact, or delete about ${advised * SMALL_DELETE_KEYS} keys at a time and compact the history`,
     );
     return false;
+  }
+
+  /**
+   * Like `admit`, for a write that creates an event, which can be much larger than its request. A history
+   * of events, which raises no alarm, then grows by `keptBytes`.
+   */
+  admitEvent(call: UnaryCall, eventBytes: number, keptBytes: number): boolean {
+    const ledger = this.#ledger;
+    const bytes = REQUEST_COPIES * eventBytes;
+    if (!ledger.fits({ heapBytes: 0, nativeBytes: bytes }))
+      call.end(Status.INVALID_ARGUMENT, EtcdError.REQUEST_TOO_LARGE);
+    else if (keptBytes > 0 && !ledger.canKeep(keptBytes)) call.fail('no-space');
+    else if (ledger.setAsideBytes + bytes > ledger.free.totalBytes)
+      call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
+    else call.onFinished(ledger.setAside(bytes));
+    return !call.isFinished;
   }
 
   #checkTxn(body: Uint8Array): string | null {
