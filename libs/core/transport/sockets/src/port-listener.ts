@@ -15,7 +15,14 @@
  */
 import { lstatSync, unlinkSync } from 'node:fs';
 import { isIPv6, type ListenOptions, type Socket } from 'node:net';
-import { NO_PROBE, type PeerIdentity, type Probe, timerMs, hostOf } from '@conclave/base';
+import {
+  NO_PROBE,
+  type PeerIdentity,
+  type Probe,
+  timerMs,
+  hostOf,
+  announcePart,
+} from '@conclave/base';
 import type { InputScheduler } from '@conclave/overload';
 import type { ClientBudget } from '@conclave/memory';
 import type { AddressRule } from './tls/address-rule.js';
@@ -271,6 +278,7 @@ export class PortListener {
     let seen = first;
     const onData = (chunk: Buffer): void => {
       seen = Buffer.concat([seen, chunk]);
+      announcePart(chunk.length + seen.length);
       if (seen.length >= WAITING_BYTES_MAX) socket.pause();
     };
     this.#unknown.add(socket);
@@ -302,6 +310,8 @@ export class PortListener {
     };
     const onData = (chunk: Buffer): void => {
       seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk]);
+      // A paused socket reads once more, and the HTTP parser copies both reads.
+      announcePart(4 * chunk.length);
       const protocol = sniff(seen);
       if (protocol === 'more') return;
       settle();

@@ -9,6 +9,7 @@ function newCollector(oldSpace = 20): (live: number, garbage: number, size: numb
     residentBytes: () => (state.live + (state.isCollected ? 0 : state.garbage)) * MIB,
     anonymousBytes: () => 0,
     scavenge() {},
+    shrinkHeap() {},
     oldSpaceBytes: () => oldSpace * MIB,
     collect() {
       state.isCollected = true;
@@ -58,6 +59,7 @@ describe('EarlyCollector', () => {
       residentBytes: () => 0.9 * limit * MIB,
       anonymousBytes: () => 0,
       scavenge() {},
+      shrinkHeap() {},
       oldSpaceBytes: () => 0,
       collect: () => freed * MIB,
       trim,
@@ -67,7 +69,7 @@ describe('EarlyCollector', () => {
 
   it.each([
     [280, 256, 0],
-    [290, 256, 1],
+    [290, 256, 2],
     [290, Infinity, 0],
   ])('at %i MiB of %d, a collection that frees little causes %i trims', (resident, hard, trims) => {
     const trim = jest.fn();
@@ -76,6 +78,7 @@ describe('EarlyCollector', () => {
       residentBytes: () => mib * MIB,
       anonymousBytes: () => (mib - 80) * MIB,
       scavenge() {},
+      shrinkHeap() {},
       oldSpaceBytes: () => 0,
       collect: () => 0,
       trim,
@@ -97,12 +100,37 @@ describe('EarlyCollector', () => {
       residentBytes: () => (anonymous + 5) * MIB,
       anonymousBytes: () => anonymous * MIB,
       scavenge() {},
+      shrinkHeap() {},
       oldSpaceBytes: () => 100 * MIB,
       collect,
       trim() {},
     };
     new EarlyCollector(256 * MIB, memory, 256 * MIB).beforeAllocating(MIB);
     expect(collect).toHaveBeenCalledTimes(collections);
+  });
+
+  it('shrinks the heap only if a collection leaves the process in danger, and it has grown', () => {
+    let [mib, collectedMib] = [0, 0];
+    const shrinkHeap = jest.fn(() => void (mib -= 10));
+    const memory = {
+      residentBytes: () => mib * MIB,
+      anonymousBytes: () => mib * MIB,
+      oldSpaceBytes: () => 0,
+      collect() {
+        mib = collectedMib;
+        return 0;
+      },
+      scavenge() {},
+      trim() {},
+      shrinkHeap,
+    };
+    const collector = new EarlyCollector(256 * MIB, memory, 256 * MIB);
+    const shrinks = [200, 220, 225, 226].map((left) => {
+      [mib, collectedMib] = [245, left];
+      collector.beforeAllocating(MIB);
+      return shrinkHeap.mock.calls.length;
+    });
+    expect(shrinks).toEqual([0, 1, 1, 2]);
   });
 
   it.each([
@@ -124,7 +152,14 @@ describe('EarlyCollector', () => {
     (hard, collections) => {
       const collect = jest.fn(() => 0);
       const sizes = { residentBytes: () => 230 * MIB, anonymousBytes: () => 150 * MIB };
-      const memory = { ...sizes, oldSpaceBytes: () => 0, collect, scavenge() {}, trim() {} };
+      const memory = {
+        ...sizes,
+        oldSpaceBytes: () => 0,
+        collect,
+        scavenge() {},
+        shrinkHeap() {},
+        trim() {},
+      };
       new EarlyCollector(256 * MIB, memory, hard * MIB).beforeAllocating(MIB);
       expect(collect).toHaveBeenCalledTimes(collections);
     },

@@ -31,6 +31,8 @@ export interface ProcessMemory {
   scavenge(): void;
   /** Returns freed small buffers to the system. RocksDB's large allocations cannot reuse them. */
   trim(): void;
+  /** Compacts the heap, and returns the empty pages that V8 keeps for reuse. It takes several collections. */
+  shrinkHeap(): void;
 }
 
 /**
@@ -43,6 +45,7 @@ export class EarlyCollector {
   readonly #memory: ProcessMemory;
   /** The lowest resident size since the last collection. A process that does not grow needs none. */
   #lowestBytes = 0;
+  #lowestSinceShrinkBytes = 0;
   #unscavengedBytes = 0;
 
   constructor(
@@ -61,6 +64,7 @@ export class EarlyCollector {
     this.#unscavengedBytes += bytes;
     const residentBytes = this.#usedBytes();
     this.#lowestBytes = Math.min(this.#lowestBytes, residentBytes);
+    this.#lowestSinceShrinkBytes = Math.min(this.#lowestSinceShrinkBytes, residentBytes);
     const spareBytes = THRESHOLD_SHARE * this.#limitBytes - residentBytes - bytes;
     if (spareBytes < 0 && this.#unscavengedBytes >= SCAVENGE_SHARE * this.#limitBytes) {
       this.#unscavengedBytes = 0;
@@ -72,14 +76,26 @@ export class EarlyCollector {
     const growthShare = isTight ? TIGHT_GROWTH_SHARE : GROWTH_SHARE;
     const hasGrown = residentBytes + bytes - this.#lowestBytes >= growthShare * this.#limitBytes;
     if (spareBytes >= 0 || !hasGrown) return spareBytes;
-    const isCritical = memory.anonymousBytes() + bytes > backstopBytes(this.#hardLimitBytes);
+    const isCritical = this.#isCritical(bytes);
     if (isCritical || memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
       // A process grows again after a trim, so trimming every time would cause continual collections.
       const hasFreedMuch = memory.collect() >= GROWTH_SHARE * this.#limitBytes;
       if (isCritical || (hasFreedMuch && residentBytes < TRIMMED_BYTES_MAX)) memory.trim();
+      if (isCritical && this.#isCritical(bytes)) this.#shrinkIfGrown();
       this.#lowestBytes = this.#usedBytes();
     }
     return spareBytes;
+  }
+
+  #isCritical(bytes: number): boolean {
+    return this.#memory.anonymousBytes() + bytes > backstopBytes(this.#hardLimitBytes);
+  }
+
+  #shrinkIfGrown(): void {
+    if (this.#usedBytes() - this.#lowestSinceShrinkBytes < GROWTH_SHARE * this.#limitBytes) return;
+    this.#memory.shrinkHeap();
+    this.#memory.trim();
+    this.#lowestSinceShrinkBytes = this.#usedBytes();
   }
 
   /** At a limit that it enforces, the kernel reclaims the program's files. They then do not count. */
@@ -93,7 +109,7 @@ export class EarlyCollector {
 
 export function processMemory(): ProcessMemory {
   let exposed: NodeJS.GCFunction | undefined;
-  const gc = (options?: { type: 'minor' }): void => {
+  const gc = (options?: NodeJS.GCOptions): void => {
     if (exposed === undefined) {
       setFlagsFromString('--expose-gc');
       exposed = runInNewContext('gc') as NodeJS.GCFunction;
@@ -116,6 +132,8 @@ export function processMemory(): ProcessMemory {
     oldSpaceBytes: () =>
       getHeapSpaceStatistics().find((one) => one.space_name === 'old_space')?.space_used_size ?? 0,
     scavenge: () => gc({ type: 'minor' }),
+    // Node.js 20 keeps no empty pages, and takes this for a scavenge.
+    shrinkHeap: () => gc({ type: 'major', flavor: 'last-resort' }),
     collect() {
       const before = getHeapStatistics().external_memory;
       gc();

@@ -6,7 +6,7 @@
  * range in key order does not depend on its size. Any other order needs `sort` in between, which
  * holds about twice the limit of rows, or all of them if there is no limit.
  */
-import { type ByteString, type Revision, assert, sortSliced } from '@conclave/base';
+import { type ByteString, type Revision, assert, sortSliced, announcePart } from '@conclave/base';
 import { SortTarget } from '@conclave/wire';
 import { bytesFieldSize, recordValue } from '../encoding/record.js';
 import { RowsField } from '../encoding/response.js';
@@ -123,6 +123,7 @@ export class RangeRows {
     // The selection discards all but the last rows of such a range, which saves the second walk.
     if (!isDone && selection.keepsLastRows && plan.limit <= max) return false;
     const rows = selection.take();
+    announcePart(rows.length * ROW_BYTES);
     for (const row of rows) {
       if (plan.natural && this.length === this.#limit) {
         this.hasMore = true;
