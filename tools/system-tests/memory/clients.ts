@@ -26,7 +26,7 @@ const REFUSAL = new RegExp(
     'too many large responses|too many password checks|too little memory to delete|' +
     'no memory for more watches|ended the stream to free memory|' +
     // The events of v2 writes must fit into memory.
-    '"errorCode":300.*(request is too large|database space exceeded)',
+    '"errorCode":300.*(request is too large|database space exceeded)|POST too large',
 );
 
 function describe(error: unknown): string {

@@ -78,12 +78,8 @@ export class Server {
   }
 
   /** Unlike `/health`, `/readyz` succeeds during the NOSPACE alarm. */
-  ready(): Promise<void> {
-    const isReady = async (): Promise<boolean> => {
-      if (!this.isRunning) throw new Error(`while starting, ${await this.exitReport()}`);
-      return (await httpGet(`${this.url}/readyz`)).status === 200;
-    };
-    return until(`${this.name} is ready`, isReady, SLOW_STEP_MS);
+  async isReady(): Promise<boolean> {
+    return (await httpGet(`${this.url}/readyz`)).status === 200;
   }
 
   async resize(mib: number): Promise<void> {
@@ -150,11 +146,17 @@ export class Containers {
     await this.#createServer(image, 'gateway', 'gateway', [endpoints]);
   }
 
-  /** Starts the servers that are not running. */
+  /** Starts the servers that are not running, and waits until all are ready or one has exited. */
   async start(): Promise<void> {
     const stopped = this.servers.filter(({ isRunning }) => !isRunning);
     for (const server of stopped) await server.start();
-    if (stopped.length > 0) for (const server of this.servers) await server.ready();
+    const hasExited = (): boolean => this.servers.some(({ isRunning }) => !isRunning);
+    for (const server of stopped.length > 0 ? this.servers : [])
+      await until(
+        `${server.name} is ready`,
+        async () => hasExited() || server.isReady(),
+        SLOW_STEP_MS,
+      );
   }
 
   /** Returns the share of the memory for stored data that is in use on the fullest member. */
