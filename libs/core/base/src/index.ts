@@ -34,7 +34,12 @@ export {
 } from './commit-delay.js';
 export { listOf, plural } from './phrases.js';
 export { quorumOf } from './quorum.js';
-export { CLIENT_MEMORY_FULL, UNCOUNTED_WATCHES, type WatchMemory } from './calls/watch-memory.js';
+export {
+  CLIENT_MEMORY_FULL,
+  EVICTED_STREAM,
+  UNCOUNTED_WATCHES,
+  type WatchMemory,
+} from './calls/watch-memory.js';
 export {
   type RequestAccount,
   type RequestMemory,

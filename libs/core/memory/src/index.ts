@@ -13,7 +13,7 @@ export {
   memoryShare,
   residentBytes,
 } from './footprint.js';
-export { MemoryLedger } from './ledger.js';
+export { type Allowance, MemoryLedger } from './ledger.js';
 export {
   type MemoryHost,
   type MemoryPlan,
@@ -28,6 +28,7 @@ export {
   type BudgetHolder,
   type EvictionReason,
   RESPONSE_MEMORY_EXHAUSTED,
+  STALLED_READER,
   RESPONSE_NOT_SENT,
   ResponseBudget,
 } from './response-budget.js';

@@ -32,6 +32,7 @@ class Server {
     this.#scheduler,
     NO_PROBE,
   );
+  readonly events = { bytes: 0, allow: jest.fn() };
   readonly ledger = new MemoryLedger({
     host: {
       plan: () => ({
@@ -45,6 +46,7 @@ class Server {
     probe: { ...NO_PROBE, log: (_level, _text, fields) => void this.warnings.push(fields) },
     state: () => ({ heapBytes: 0, nativeBytes: this.stateBytes }),
     responses: this.responses,
+    events: this.events,
     requestCopies: 4,
     streamBytes: 0,
   });
@@ -221,6 +223,15 @@ test('a scan reads fewer rows at once if little is free', () => {
   server.stateBytes = 60 * MIB;
   server.pass(100);
   expect(server.ledger.scanRows(MIB)).toBe(8);
+});
+
+test('unread events get a third of what is free, and take it from requests', () => {
+  const server = new Server();
+  server.stateBytes = 16 * MIB;
+  server.events.bytes = 10 * MIB;
+  server.pass(100);
+  expect(server.events.allow).toHaveBeenLastCalledWith(16 * MIB);
+  expect(server.ledger.roomBytes).toBe(38 * MIB);
 });
 
 describe('caches and the backstop', () => {

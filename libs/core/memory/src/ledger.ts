@@ -10,7 +10,7 @@ import { ClientBudget } from './client-budget.js';
 import { type Footprint, type MemoryCapacity, memoryShare, residentBytes } from './footprint.js';
 import { type MemoryHost, type MemoryPlan, backstopBytes } from './plan.js';
 import { BACKSTOP_BYTES_MIN, RequestBudget, type RequestRoom } from './request-budget.js';
-import { RESPONSE_COPIES, type ResponseBudget } from './response-budget.js';
+import { RESPONSE_COPIES } from './response-budget.js';
 
 /** Below this part of the limit, the process is measured only once in `MEASURE_MS`. */
 const WATCHED_SHARE = 1 / 2;
@@ -22,6 +22,8 @@ const POLL_BYTES = 2 ** 20;
 const PLAN_MS = 10_000;
 /** Caches take this part of what requests and responses leave free, so that new ones find room at once. */
 const CACHED_SHARE = 1 / 2;
+/** Unread events take at most this part of what is free. */
+const EVENTS_SHARE = 1 / 3;
 /** A member whose data exceeds its limit must still accept the requests that empty it. */
 const ROOM_BYTES_MIN = 8 * 2 ** 20;
 /** Several scans can run at once, each with rows that it has read ahead. */
@@ -29,13 +31,21 @@ const SCANNED_SHARE = 1 / 4;
 const SCAN_ROWS_MIN = 8;
 const WARNING_MS = 60_000;
 
+/** A holder of memory that delays its work above what the ledger allows. */
+export interface Allowance {
+  readonly bytes: number;
+  allow(bytes: number): void;
+}
+
 export interface LedgerPorts {
   readonly host: MemoryHost;
   readonly scheduler: Scheduler;
   readonly probe: Probe;
   /** The replicated state, which a gateway lacks. */
   readonly state: () => Footprint;
-  readonly responses: Pick<ResponseBudget, 'bytes' | 'allow'>;
+  readonly responses: Allowance;
+  /** The watch events that a member's clients have not read. */
+  readonly events?: Allowance;
   /** How many copies of a request exist at the same time. */
   readonly requestCopies: number;
   /** See `ClientBudgetOptions`. */
@@ -166,10 +176,13 @@ export class MemoryLedger implements RequestRoom {
   }
 
   #distribute(): void {
-    const { caches, requests } = this;
-    const { responses } = this.#ports;
+    const { caches, requests, free } = this;
+    const { responses, events } = this.#ports;
+    events?.allow(
+      Math.max(ROOM_BYTES_MIN, EVENTS_SHARE * Math.min(free.totalBytes, free.heapBytes)),
+    );
     responses.allow(Math.max(BACKSTOP_BYTES_MIN, this.spareBytes));
-    const leftBytes = this.free.totalBytes - RESPONSE_COPIES * responses.bytes;
+    const leftBytes = free.totalBytes - RESPONSE_COPIES * responses.bytes - (events?.bytes ?? 0);
     this.roomBytes = Math.max(ROOM_BYTES_MIN, leftBytes);
     const countedBytes = CACHED_SHARE * (leftBytes - requests.bytes);
     caches.fitInto(Math.min(countedBytes, caches.bytes + this.spareBytes));

@@ -20,9 +20,8 @@ export const RESPONSE_NOT_SENT =
 /** Responses leave about as much garbage as they hold. */
 export const RESPONSE_COPIES = 2;
 
-/** A reader has stalled if it took less than `PROGRESS_BYTES` in this time. */
-const STALLED_MS = 2_000;
-const PROGRESS_BYTES = 16 * 1024;
+/** A reader has stalled if it took less than these bytes in this time. */
+export const STALLED_READER = { bytes: 16 * 1024, ms: 2_000 } as const;
 /** How long a response may delay a physical compaction. */
 const COMPACTION_DELAY_MS = 30_000;
 /** A longer gap between ticks means that this process stalled, not the readers. */
@@ -133,7 +132,7 @@ export class ResponseBudget {
     if (reservation === undefined) return;
     announcePart(bytes);
     reservation.consumedBytes += bytes;
-    if (reservation.consumedBytes < PROGRESS_BYTES) return;
+    if (reservation.consumedBytes < STALLED_READER.bytes) return;
     reservation.consumedBytes = 0;
     reservation.stalledMs = 0;
   }
@@ -162,7 +161,7 @@ export class ResponseBudget {
     }
     for (const [holder, reservation] of this.#granted) {
       reservation.stalledMs = holder.hasUnreadBytes ? reservation.stalledMs + elapsedMs : 0;
-      if (reservation.stalledMs < STALLED_MS || this.#waiting.size === 0) continue;
+      if (reservation.stalledMs < STALLED_READER.ms || this.#waiting.size === 0) continue;
       this.#evict(holder, 'stalled');
       this.#admit();
     }

@@ -18,3 +18,6 @@ export const UNCOUNTED_WATCHES: WatchMemory = {
 /** The `cancel_reason` of a refused watch, and the text of a refused stream. */
 export const CLIENT_MEMORY_FULL =
   'conclave: the server has no memory for more watches or streams of this client; close unused ones';
+
+/** Clients reopen a stream that ends with UNAVAILABLE, and then learn which of its watches no longer fit. */
+export const EVICTED_STREAM = 'conclave: the server ended the stream to free memory; open it again';

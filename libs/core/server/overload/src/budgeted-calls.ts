@@ -21,6 +21,7 @@ import {
   observeCall,
   rejectCall,
   hostOf,
+  EVICTED_STREAM,
 } from '@conclave/base';
 import { ElectionService, LockService, METHOD_ROWS_BY_PATH } from '@conclave/wire';
 import type { Charge, ClientBudget, Evictable } from '@conclave/memory';
@@ -39,9 +40,6 @@ const LINK_CALL_BYTES = 500;
 const METADATA_FIELD_BYTES = 64;
 /** A handler retains its request, the decoded fields, and a key or a range that it derives from them. */
 const REQUEST_COPIES = 4;
-
-/** Clients reopen a stream that ends with UNAVAILABLE, and then learn which of its watches no longer fit. */
-const EVICTED = 'conclave: the server ended the stream to free memory; open it again';
 
 const TOO_MANY_STREAMS = 'conclave: the connection has too many open streams; close unused ones';
 
@@ -129,7 +127,7 @@ class BudgetedStream implements CallObserver, Evictable {
 
   evict(): void {
     this.#events?.cancelled();
-    this.#call.end(Status.UNAVAILABLE, EVICTED);
+    this.#call.end(Status.UNAVAILABLE, EVICTED_STREAM);
   }
 }
 
@@ -196,7 +194,7 @@ class BudgetedWaiter implements UnaryServerCall, UnaryResponder, Evictable {
 
   evict(): void {
     this.cancel();
-    this.#responder.onError(this, Status.UNAVAILABLE, EVICTED);
+    this.#responder.onError(this, Status.UNAVAILABLE, EVICTED_STREAM);
   }
 
   /** Returns false if the call had already finished. */

@@ -512,6 +512,22 @@ describe('load', () => {
     for (const [lo] of ranges.mock.calls) expect(['i', 'k']).toContain(toByteString(lo)[0]);
   });
 
+  it('a page of history fits even if large values follow small ones, also after a restart', () => {
+    const scans = jest.spyOn(at.engine, 'scan');
+    const largestPage = (): number => {
+      at.flush();
+      at.reopen();
+      scans.mockClear();
+      const ranges = [{ key: '', end: null }];
+      at.history({ lo: 2, ranges, limit: 100, prevKv: false, pageBytesMax: 300_000 });
+      return Math.max(...scans.mock.calls.map(([, , limit]) => limit));
+    };
+    for (let i = 0; i < 40; i++) put(`k${i}`, 'small');
+    expect(largestPage()).toBe(10);
+    put('large', 'x'.repeat(100_000));
+    expect(largestPage()).toBe(3);
+  });
+
   it('a history read scans large values about a megabyte at a time', () => {
     for (let i = 0; i < 40; i++) put(`k${i}`, 'x'.repeat(200_000));
     at.flush();

@@ -25,6 +25,9 @@ export class EncodedEvent {
   readonly event: MvccEvent;
   /** The pacer's `deliveredBytes` when the read of the previous record began. */
   readAt: number | null = null;
+  /** Owned by `EventBacklog`. */
+  holders = 0;
+  heldBytes = 0;
   #plain: EventEncoding | null = null;
   #full: EventEncoding | null = null;
   /** Undefined until it has been read. */

@@ -6,9 +6,12 @@ import {
   Status,
   type StatusCode,
   assert,
+  StreamedMessage,
+  EVICTED_STREAM,
 } from '@conclave/base';
 import type { WatchBatchSink, WatchResponseBatch } from '@conclave/wire';
 import type { EncodedEvent, EventEncoding, PreviousWaiter } from './encoded-event.js';
+import type { BacklogHolder, EventBacklog } from './event-backlog.js';
 import { BlockResponse, type EventBlock } from './event-block.js';
 import type { HistoryReader, HistoryRetention } from './history-retention.js';
 import type { WatchSink } from './types.js';
@@ -44,6 +47,10 @@ const STREAMED_BYTES_MAX = 1000 * 1024 * 1024;
 const TOO_LARGE =
   'conclave: a revision has too many events for one watch response; set fragment on the watch';
 
+/** A transport can discard a streamed response if its stream is evicted. Smaller ones are not worth that. */
+const REVOCABLE_BYTES_MIN = 256 * 1024;
+const COMPLETE_SOURCE = { consumed(): void {}, cancel(): void {} };
+
 interface Entry {
   /** An encoded response without events, or null. */
   readonly control: ChunkedMessage | null;
@@ -59,6 +66,7 @@ export interface OutboxHost {
   readonly batch: WatchResponseBatch;
   /** Between `cork` and `uncork`, the outboxes that hold back events. Otherwise null. */
   readonly corked: Outbox[] | null;
+  readonly backlog: EventBacklog;
   readonly retention: HistoryRetention;
   readonly scheduler: Scheduler;
 }
@@ -68,7 +76,7 @@ export interface OutboxOptions {
   readonly fragmentBytesMax: number;
 }
 
-export class Outbox implements PreviousWaiter, WatchBatchSink {
+export class Outbox implements PreviousWaiter, WatchBatchSink, BacklogHolder {
   readonly #options: OutboxOptions;
   readonly #sink: WatchSink;
   readonly #header: (revision: Revision) => Uint8Array;
@@ -90,6 +98,8 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
   readonly #host: OutboxHost;
   #sentBytes = 0;
   #lastSent: ChunkedMessage | null = null;
+  /** The last entry that has left the queue. It counts in the backlog while it blocks the sink. */
+  #unread: Entry | null = null;
 
   constructor(
     options: OutboxOptions,
@@ -106,8 +116,9 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
     this.#onDrain = onDrain;
   }
 
-  /** True above the limit. Watchers must then read their events from history later. */
+  /** True above a limit. Watchers must then read their events from history later. */
   get full(): boolean {
+    if (this.#blocked && this.#host.backlog.isShort) return true;
     return this.#bytes > this.#options.bytesMax || this.#queue.length >= ENTRIES_MAX / 2;
   }
 
@@ -124,6 +135,10 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
   /** Estimated bytes queued. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  get heldBytes(): number {
+    return this.#bytes + (this.#unread?.bytes ?? 0);
   }
 
   get awaitsClient(): boolean {
@@ -154,6 +169,7 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
    */
   sendEvents(events: EventsResponse, expectsMore = false): number {
     const bytes = events.estimateSize();
+    if (!this.#closed) this.#host.backlog.hold(events.events, events.withPrevious);
     const last = this.#last;
     const fits = last !== null && last.bytes + bytes <= this.#options.bytesMax * MERGED_SHARE;
     if (fits && last.events?.merge(events) === true) {
@@ -198,9 +214,17 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
     this.flush();
   }
 
+  evict(): void {
+    const last = this.#lastSent;
+    if (last instanceof StreamedMessage) last.fail(Status.UNAVAILABLE, EVICTED_STREAM);
+    this.close();
+    this.#sink.fail(Status.UNAVAILABLE, EVICTED_STREAM);
+  }
+
   close(): void {
     this.#closed = true;
     while (this.#queue.length > 0) this.#drop(this.#queue.peek() as Entry);
+    this.#setUnread(null);
     this.#producing?.cancel();
     this.#producing?.message.fail(Status.UNAVAILABLE, 'conclave: the watch stream has ended');
     this.#producing = null;
@@ -228,6 +252,7 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
       } else this.#sendNextResponse(entry, entry.events as EventsResponse);
     }
     this.#flushing = false;
+    if (!this.#blocked) this.#setUnread(null);
     if (!this.#closed && this.isBelowLowWater) this.#onDrain();
   }
 
@@ -244,7 +269,15 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
     const length = parts.reduce((bytes, part) => bytes + part.length, 0);
     if (events.hasBlocks) return this.#produce(entry, parts, length, count);
     if (events.done) this.#drop(entry);
-    this.#send(new ChunkedMessage(parts as Uint8Array[], length), count);
+    this.#send(this.#toMessage(parts as Uint8Array[], length), count);
+  }
+
+  #toMessage(chunks: Uint8Array[], length: number): ChunkedMessage {
+    const isRevocable = length >= REVOCABLE_BYTES_MIN && this.#sink.acceptsStreamed === true;
+    if (!isRevocable) return new ChunkedMessage(chunks, length);
+    const message = new StreamedMessage(length, COMPLETE_SOURCE);
+    for (const chunk of chunks) message.push(chunk);
+    return message;
   }
 
   /** Sends a response with blocks once it is complete, or as a stream if it exceeds the outbox. */
@@ -281,6 +314,13 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
     this.#bytes -= entry.bytes;
     if (entry.reader !== null) this.#host.retention.remove(entry.reader);
     assert(this.#bytes >= 0, 'queued bytes are not negative');
+    this.#setUnread(entry);
+  }
+
+  #setUnread(entry: Entry | null): void {
+    const response = this.#unread?.events ?? null;
+    this.#unread = entry;
+    if (response !== null) this.#host.backlog.release(response.events);
   }
 
   /** Sets `#blocked` before the call, so that a synchronous `drained` is not lost. */

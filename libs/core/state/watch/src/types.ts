@@ -1,5 +1,5 @@
 import type { ChunkedMessage, Revision, StatusCode, WatchMemory } from '@conclave/base';
-import type { Cache } from '@conclave/memory';
+import type { Allowance, Cache } from '@conclave/memory';
 import type { KeyGlob, KeyRange, LargeRevision, MvccEvent } from '@conclave/mvcc';
 import type { WatchRequest } from '@conclave/wire';
 
@@ -66,6 +66,8 @@ export interface WatchOptions {
 export interface WatchHub {
   /** The encoded events of large revisions. */
   readonly blocks: Cache;
+  /** The events that clients have not read yet. */
+  readonly backlog: Allowance;
   /**
    * Opens a stream. `header(revision)` encodes the current ResponseHeader. If `glob` is set,
    * watchers receive only matching keys, and their ranges are narrowed to the pattern's range.

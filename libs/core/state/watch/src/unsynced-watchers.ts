@@ -8,6 +8,7 @@ import {
 } from '@conclave/base';
 import { type HistoryResult, type MvccEvent, type MvccStore, RangeSet } from '@conclave/mvcc';
 import { EncodedEvent } from './encoded-event.js';
+import type { EventBacklog } from './event-backlog.js';
 import { type BlockCache, BlockEncoder, type QueuedEvent } from './event-block.js';
 import type { HistoryRetention } from './history-retention.js';
 import { type ReadGroup, UnsyncedQueue } from './unsynced-queue.js';
@@ -59,6 +60,7 @@ export interface UnsyncedWatchersHost {
   readonly published: Revision;
   readonly retention: HistoryRetention;
   readonly blocks: BlockCache;
+  readonly backlog: EventBacklog;
   /** Delivers historical events to a watcher. */
   deliver(watcher: Watcher, revision: Revision, events: readonly QueuedEvent[]): void;
   /** Called when a watcher has received everything up to `published`. */
@@ -184,6 +186,8 @@ export class UnsyncedWatchers {
     this.#scheduledAt = this.#host.published;
     const read = (): void => {
       this.#scheduled = false;
+      const { backlog } = this.#host;
+      if (backlog.isFull) return backlog.wait(() => this.#schedule());
       const group = this.#group === null ? this.#queue.take(this.#rows) : null;
       if (group !== null) this.#read(group);
     };
@@ -204,7 +208,9 @@ export class UnsyncedWatchers {
     const ranges = new RangeSet(members.map(toKeyRange)).within({ key: '', end: null });
     const isUrgent = this.#urgentReadsLeft > 0;
     const rowsMax = isUrgent ? this.#options.historyRowsMax : this.#backgroundRows;
-    const query = { lo, sub, ranges, limit: this.#rows, rowsMax, prevKv, isUrgent };
+    // The engine holds a second copy of a page.
+    const pageBytesMax = this.#host.backlog.bytesMax / 2;
+    const query = { lo, sub, ranges, limit: this.#rows, rowsMax, pageBytesMax, prevKv, isUrgent };
     this.#store.history(query, (result) => {
       if (epoch !== this.#epoch) return;
       if (result.ok) this.#deliver(result, lo, revision, prevKv);

@@ -258,6 +258,7 @@ function run(seed: number): { replies: number; fragments: number; compacted: num
     },
     { store: store.asStore(), scheduler: tasks, probe: NO_PROBE, random: random.fork() },
   );
+  dispatcher.backlog.allow(random.pick([Infinity, 1, 3_000]));
   const unpublished: { revision: number; events: readonly MvccEvent[] }[] = [];
   const publish = (): void => {
     const next = unpublished.shift();
@@ -375,6 +376,7 @@ function run(seed: number): { replies: number; fragments: number; compacted: num
     must(checker.progressResponses - before === (answered ? 1 : 0), 'progress at the end');
   }
   must(dispatcher.unsyncedCount === 0, 'every watcher is eventually synced');
+  must(dispatcher.backlog.bytes === 0, 'no event is held once all have been read');
   const all = checkers.flatMap((checker) => [...checker.past, ...checker.watchers.values()]);
   return {
     replies: checkers.reduce((sum, checker) => sum + checker.progressResponses, 0),

@@ -18,6 +18,7 @@ import { WatchResponseBatch } from '@conclave/wire';
 import { ApplyPacer } from './apply-pacer.js';
 import { CompactionProgress } from './compaction-progress.js';
 import { EncodedEvent, PreviousRecords } from './encoded-event.js';
+import { EventBacklog } from './event-backlog.js';
 import { BlockCache, EventBlock, type QueuedEvent, countEvents } from './event-block.js';
 import { HistoryRetention } from './history-retention.js';
 import { NarrowEvents } from './narrow-events.js';
@@ -79,6 +80,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   readonly #compactionProgress: CompactionProgress;
   readonly pacer: ApplyPacer;
   readonly batch = new WatchResponseBatch();
+  readonly backlog = new EventBacklog();
   readonly retention: HistoryRetention;
   readonly blocks: BlockCache;
   readonly scheduler: Scheduler;
@@ -251,6 +253,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   tick(nowMs: number): void {
     this.#nowMs = nowMs;
     this.retention.tick(nowMs);
+    this.backlog.tick(nowMs, this.#streams);
     this.#compactionProgress.resume();
     if (this.retention.isEmpty) this.blocks.clear();
     for (const stream of this.#notifying) {
@@ -451,8 +454,8 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     const events = watcher.takeBatch();
     // An earlier delivery may have closed its stream.
     if (watcher.state !== 'synced') return;
-    if (watcher.outbox.full || this.#exceedsOutbox(watcher, events))
-      this.#fallBack(watcher, revision);
+    const fits = !watcher.outbox.full && this.backlog.admits(events, watcher.prevKv);
+    if (!fits || this.#exceedsOutbox(watcher, events)) this.#fallBack(watcher, revision);
     else {
       watcher.next = revision + 1;
       this.deliver(watcher, revision, events);

@@ -54,7 +54,7 @@ export class EventsResponse {
   #events: readonly QueuedEvent[];
   /** The same array as `#events`, once `merge` has copied it. */
   #merged: QueuedEvent[] | null = null;
-  readonly #withPrevious: boolean;
+  readonly withPrevious: boolean;
   readonly #fragment: boolean;
   #at = 0;
   /** The events before this one are ready. */
@@ -72,8 +72,12 @@ export class EventsResponse {
     this.revision = revision;
     this.#watchId = watchId;
     this.#events = events;
-    this.#withPrevious = withPrevious;
+    this.withPrevious = withPrevious;
     this.#fragment = fragment;
+  }
+
+  get events(): readonly QueuedEvent[] {
+    return this.#events;
   }
 
   /** The number of events taken so far. */
@@ -96,7 +100,7 @@ export class EventsResponse {
 
   /** Appends the events of the same watcher's next response. Returns false if it cannot. */
   merge(next: EventsResponse): boolean {
-    const isSame = next.#watchId === this.#watchId && next.#withPrevious === this.#withPrevious;
+    const isSame = next.#watchId === this.#watchId && next.withPrevious === this.withPrevious;
     if (!isSame || this.#at > 0 || this.#fragment || next.#fragment) return false;
     if (this.hasBlocks || next.hasBlocks) return false;
     this.#events = this.#merged ??= this.#events.slice();
@@ -107,7 +111,7 @@ export class EventsResponse {
 
   /** Returns the first event whose previous record is needed but has not been read. */
   firstUnready(): EncodedEvent | null {
-    if (!this.#withPrevious) return null;
+    if (!this.withPrevious) return null;
     for (; this.#ready < this.#events.length; this.#ready++) {
       const encoded = this.#events[this.#ready] as QueuedEvent;
       if (!(encoded instanceof EventBlock) && !encoded.previousKnown) return encoded;
@@ -119,7 +123,7 @@ export class EventsResponse {
     let size = 0;
     for (const encoded of this.#events) {
       size +=
-        encoded instanceof EventBlock ? encoded.length : encoded.estimateSize(this.#withPrevious);
+        encoded instanceof EventBlock ? encoded.length : encoded.estimateSize(this.withPrevious);
     }
     return size;
   }
@@ -186,7 +190,7 @@ export class EventsResponse {
 
   #encoding(i: number): EventEncoding | EventBlock {
     const event = this.#events[i] as QueuedEvent;
-    return event instanceof EventBlock ? event : event.encoding(this.#withPrevious);
+    return event instanceof EventBlock ? event : event.encoding(this.withPrevious);
   }
 }
 

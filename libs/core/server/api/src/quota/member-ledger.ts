@@ -24,6 +24,7 @@ export function memberLedger(
       };
     },
     responses: machine.store.responses,
+    events: watches.backlog,
     requestCopies: REQUEST_COPIES,
     streamBytes: STREAM_BYTES,
   });

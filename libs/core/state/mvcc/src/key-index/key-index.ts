@@ -57,6 +57,7 @@ export class KeyIndex {
   #size = 0;
   #versions = 0;
   #changes = 0;
+  #recordBytesMax = 0;
   /** The key of the last search, which ended in `#leaf` at `#at`. A write repeats its search. */
   #searched: ByteString | null = null;
   #at = 0;
@@ -86,6 +87,11 @@ export class KeyIndex {
     return this.#changes;
   }
 
+  /** The size of the largest record that was added since the index was empty. */
+  get recordBytesMax(): number {
+    return this.#recordBytesMax;
+  }
+
   get footprint(): Footprint {
     return this.#memory;
   }
@@ -106,8 +112,7 @@ export class KeyIndex {
     const isNew = resident === undefined && this.#search(key) < 0;
     if (isNew) this.#insert(key, version);
     else if (!this.#addNext(key, version, resident)) return false;
-    this.#versions++;
-    this.#changes++;
+    this.#count(version);
     this.observer?.added(key, version, isNew ? undefined : this.get(key));
     return true;
   }
@@ -123,9 +128,14 @@ export class KeyIndex {
       return false;
     this.#insertSlot(leaf.slots.length, leaf.copy(version), version);
     this.#leaf = leaf.next ?? leaf;
+    this.#count(version);
+    return true;
+  }
+
+  #count({ size }: StoredVersion): void {
     this.#versions++;
     this.#changes++;
-    return true;
+    if (size > this.#recordBytesMax) this.#recordBytesMax = size;
   }
 
   /**
@@ -317,6 +327,7 @@ export class KeyIndex {
     this.#size = 0;
     this.#versions = 0;
     this.#changes = 0;
+    this.#recordBytesMax = 0;
     this.#searched = null;
   }
 

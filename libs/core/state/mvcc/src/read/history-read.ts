@@ -5,6 +5,7 @@ import {
   type Revision,
   toByteString,
   fatalCauseOf,
+  announcePart,
 } from '@conclave/base';
 import { encodeDeleted, recordKey } from '../encoding/record.js';
 import {
@@ -84,6 +85,7 @@ export class HistoryRead implements ActiveRead {
       (rows) => this.#add(rows),
       () => this.#previous(0, hi),
     );
+    this.#scan.pageBytesMax = this.#query.pageBytesMax ?? Infinity;
     if (this.#query.isUrgent === true) this.#scan.makeUrgent();
     this.#scan.step();
   }
@@ -93,6 +95,7 @@ export class HistoryRead implements ActiveRead {
     for (const row of rows) {
       const isFull = this.#examined++ >= rowsMax || this.#bytes > BYTES_MAX;
       if (isFull && this.#endBefore(rowMain(row.key), rowSub(row.key))) return;
+      announcePart(row.value.length);
       const key = toByteString(recordKey(row.value));
       if (!this.#ranges.has(key)) continue;
       const event = this.#event(row, key);
@@ -198,6 +201,8 @@ const PAGE_ROWS_MAX = 128;
 const URGENT_PAGE_FACTOR = 4;
 
 class RevisionScan {
+  /** See `HistoryQuery`. */
+  pageBytesMax = Infinity;
   readonly #state: StoreState;
   readonly #hi: Revision;
   readonly #page: (rows: readonly EngineRow[]) => void;
@@ -248,9 +253,9 @@ class RevisionScan {
   }
 
   #scan(): void {
-    const { records, failed } = this.#state;
+    const { records, index, failed } = this.#state;
     const hi = Math.min(this.#hi, records.overlay.engineMain + 1);
-    const limit = this.#rowsMax;
+    const limit = Math.min(this.#rowsMax, Math.ceil(this.pageBytesMax / index.recordBytesMax));
     const from = versionRow(this.#next, this.#sub, false);
     records.engine.scan(from, versionRowsFrom(hi), limit, (failure, rows) => {
       if (this.#epoch !== records.epoch) return;

@@ -1,0 +1,112 @@
+/**
+ * The memory for the events that all streams of a member hold for their clients. An event counts once,
+ * however many streams hold it.
+ *
+ * The store has every event, so a watcher that gets no memory loses nothing: it reads history later. Above
+ * half of the allowance, that applies to the streams whose clients are behind. Above all of it, it applies
+ * to large events too, and history reads wait. Only while they wait are stalled streams ended.
+ */
+import { SMALL_REQUEST_BYTES } from '@conclave/base';
+import { STALLED_READER } from '@conclave/memory';
+import type { EncodedEvent } from './encoded-event.js';
+import { EventBlock, type QueuedEvent } from './event-block.js';
+
+/** The objects of an event and of its encoding. */
+const EVENT_BYTES = 512;
+/** What each stream needs to refer to an event. */
+const REFERENCE_BYTES = 64;
+/** A longer gap between ticks means that this process stalled, not the clients. */
+const TICK_MS_MAX = 500;
+
+export interface BacklogHolder {
+  readonly awaitsClient: boolean;
+  readonly takenBytes: number;
+  /** Includes the events that it shares. */
+  readonly heldBytes: number;
+  /** Ends the stream, and releases its events. */
+  evict(): void;
+}
+
+export class EventBacklog {
+  bytes = 0;
+  /** The ledger sets it. */
+  bytesMax = Infinity;
+  #resume: (() => void) | null = null;
+  /** What each client had taken when the current period of waiting began. */
+  #taken: Map<BacklogHolder, number> | null = null;
+  #waitedMs = 0;
+  #tickMs = 0;
+
+  get isShort(): boolean {
+    return this.bytes > this.bytesMax / 2;
+  }
+
+  get isFull(): boolean {
+    return this.bytes > this.bytesMax;
+  }
+
+  allow(bytes: number): void {
+    this.bytesMax = bytes;
+    this.#resumeUnlessFull();
+  }
+
+  /** Reports whether a stream whose client keeps up may take these live events. */
+  admits(events: readonly EncodedEvent[], withPrevious: boolean): boolean {
+    if (!this.isFull) return true;
+    let bytes = 0;
+    for (const event of events) if (event.holders === 0) bytes += event.estimateSize(withPrevious);
+    return bytes <= SMALL_REQUEST_BYTES;
+  }
+
+  /** Blocks are left out, because their cache has its own bound. */
+  hold(events: readonly QueuedEvent[], withPrevious: boolean): void {
+    for (const event of events) {
+      if (event instanceof EventBlock) continue;
+      const bytes = Math.max(event.heldBytes, EVENT_BYTES + event.estimateSize(withPrevious));
+      this.bytes += REFERENCE_BYTES + bytes - event.heldBytes;
+      event.heldBytes = bytes;
+      event.holders++;
+    }
+  }
+
+  release(events: readonly QueuedEvent[]): void {
+    for (const event of events) {
+      if (event instanceof EventBlock) continue;
+      this.bytes -= REFERENCE_BYTES;
+      if (--event.holders > 0) continue;
+      this.bytes -= event.heldBytes;
+      event.heldBytes = 0;
+    }
+    this.#resumeUnlessFull();
+  }
+
+  /** Calls `resume` once the backlog is no longer full. It replaces an earlier one. */
+  wait(resume: () => void): void {
+    this.#resume = resume;
+  }
+
+  /** Ends the streams that have stalled for a whole period of waiting, the largest first. */
+  tick(nowMs: number, streams: Iterable<{ readonly outbox: BacklogHolder }>): void {
+    this.#waitedMs += Math.min(nowMs - this.#tickMs, TICK_MS_MAX);
+    this.#tickMs = nowMs;
+    const before = this.#taken;
+    if (this.#resume === null || (before !== null && this.#waitedMs < STALLED_READER.ms)) return;
+    const waiting = [...streams].map(({ outbox }) => outbox).filter((one) => one.awaitsClient);
+    this.#taken = new Map(waiting.map((one) => [one, one.takenBytes]));
+    this.#waitedMs = 0;
+    const stalled = waiting.filter(
+      (one) => one.takenBytes - (before?.get(one) ?? -Infinity) < STALLED_READER.bytes,
+    );
+    for (const holder of stalled.sort((a, b) => b.heldBytes - a.heldBytes)) {
+      if (this.isShort && holder.heldBytes > 0) holder.evict();
+    }
+  }
+
+  #resumeUnlessFull(): void {
+    const resume = this.#resume;
+    if (resume === null || this.isFull) return;
+    this.#resume = null;
+    this.#taken = null;
+    resume();
+  }
+}
