@@ -15,6 +15,8 @@ import {
   type EngineOp,
   assert,
   compareBytes,
+  announcePart,
+  type StoredValue,
 } from '@conclave/base';
 import { COMPRESSED_BYTES_MIN } from './compression.js';
 import { savedBytes } from './row-format.js';
@@ -32,7 +34,10 @@ const FIRST_KEY = new Uint8Array(1);
 export const skipSavingsKey = (lo: Uint8Array): Uint8Array => (lo.length === 0 ? FIRST_KEY : lo);
 
 const GET_ROWS = 256;
-const SCAN_ROWS = 64;
+/** A scan cannot know the sizes of its rows, so it starts with few. */
+const SCAN_ROWS = { first: 4, max: 64 };
+/** A compaction can delete gigabytes in one batch, so its rows are read in parts of about this size. */
+const READ_BYTES = 1024 * 1024;
 
 interface Group {
   /** In Latin-1, in which strings compare like their bytes. */
@@ -74,18 +79,24 @@ export class CompressionSavings {
   /** Adds the stored compressed rows that the operations delete or replace to `removed`. */
   async findRemoved(ops: readonly RowOp[], removed: SavingsByKey): Promise<void> {
     if (this.#groups.size === 0) return;
-    const keys: Uint8Array[] = [];
+    let [keys, bytes] = [[] as Uint8Array[], 0];
     for (const op of ops) {
       if (op.type === 'delete-range') await this.#findInRange(op.lo, op.hi, removed);
-      else if (this.#mayBeCompressed(op)) keys.push(op.key);
+      else if (this.#mayBeCompressed(op)) {
+        keys.push(op.key);
+        // A replaced value is assumed to resemble the new one.
+        bytes += op.type === 'put' ? op.value.length : (op.size ?? 0);
+        if (keys.length < GET_ROWS && bytes < READ_BYTES) continue;
+        await this.#findKeys(keys, removed);
+        [keys, bytes] = [[], 0];
+      }
     }
-    for (let start = 0; start < keys.length; start += GET_ROWS) {
-      const values = await this.#reader.get(keys.slice(start, start + GET_ROWS));
-      values.forEach((value, i) => {
-        const bytes = savedBytes(value);
-        if (bytes > 0) removed.set(toText(keys[start + i] as Uint8Array), bytes);
-      });
-    }
+    await this.#findKeys(keys, removed);
+  }
+
+  async #findKeys(keys: readonly Uint8Array[], removed: SavingsByKey): Promise<void> {
+    const values = await this.#reader.get(keys);
+    for (const [i, key] of keys.entries()) noteRemoved(removed, key, values[i] ?? null);
   }
 
   /** Applies a batch's changes, and returns the value to store under `SAVINGS_KEY`. */
@@ -119,16 +130,26 @@ export class CompressionSavings {
       const first = Uint8Array.of(id);
       let start = compareBytes(lo, first) > 0 ? lo : first;
       const end = toText(hi) <= highest ? hi : successor(toKey(highest));
-      while (compareBytes(start, end) < 0) {
-        const rows = await this.#reader.scan(start, end, SCAN_ROWS);
+      for (let limit = SCAN_ROWS.first; compareBytes(start, end) < 0;) {
+        const rows = await this.#reader.scan(start, end, limit);
+        let bytes = 1;
         for (const { key, value } of rows) {
-          if (savedBytes(value) > 0) removed.set(toText(key), savedBytes(value));
+          bytes += noteRemoved(removed, key, value);
           start = key;
         }
-        start = rows.length < SCAN_ROWS ? end : successor(start);
+        start = rows.length < limit ? end : successor(start);
+        limit = Math.min(SCAN_ROWS.max, 4 * limit, Math.ceil((limit * READ_BYTES) / bytes));
       }
     }
   }
+}
+
+/** Returns the size of the value. */
+function noteRemoved(removed: SavingsByKey, key: Uint8Array, value: StoredValue | null): number {
+  if (savedBytes(value) > 0) removed.set(toText(key), savedBytes(value));
+  const bytes = value?.length ?? 0;
+  announcePart(bytes);
+  return bytes;
 }
 
 /** Updates the compressed rows that a batch has added so far with its next operation. */
