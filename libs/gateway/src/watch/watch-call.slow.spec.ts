@@ -65,6 +65,23 @@ test('resumes a watcher on another member without missed changes, duplicates or 
   expect(observer.seen.get(0)).toEqual(expected(model, 2));
 });
 
+test('resumes a lost stream only once its client reads again', () => {
+  const { clock, model, cluster, client, observer } = setUp();
+  create(client);
+  clock.run(100);
+  client.isFull = true;
+  model.commit(1);
+  clock.run(200);
+  cutServing(cluster);
+  model.commit(1);
+  clock.run(300);
+  expect(observer.seen.get(0)).toEqual(expected(model, 2).slice(0, 1));
+  client.isFull = false;
+  client.events.drained();
+  clock.run(300);
+  expect(observer.seen.get(0)).toEqual(expected(model, 2));
+});
+
 test('resumes a watcher without a start revision that has received no events yet', () => {
   const { clock, model, cluster, client, observer } = setUp();
   model.commit(1);

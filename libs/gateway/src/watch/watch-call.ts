@@ -73,7 +73,6 @@ export class WatchCall
     WatchProgressOwner
 {
   readonly wantsLeader: boolean;
-  readonly needsStream = true;
   readonly #context: RouterContext;
   readonly #client: ServerCall;
   readonly #memory: WatchMemory;
@@ -154,9 +153,15 @@ export class WatchCall
     this.#close();
   }
 
+  /** A new stream would only add to what a client has not read. */
+  get needsStream(): boolean {
+    return !this.#isFull;
+  }
+
   drained(): void {
     this.#isFull = false;
     this.#member.call?.resumeInput();
+    this.#member.retry();
     this.#shared?.resume();
   }
 

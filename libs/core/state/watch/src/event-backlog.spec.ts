@@ -15,7 +15,7 @@ function setUp(allowedBytes: number) {
       progressIntervalMs: 600_000,
       fragmentBytesMax: 2 * MIB,
       watchersPerStreamMax: 100,
-      historyRowsMax: 1,
+      historyRowsMax: 100,
       streamQueueBytesMax: 4 * MIB,
       blockCacheBytesMax: MIB,
     },
@@ -27,9 +27,9 @@ function setUp(allowedBytes: number) {
     tasks,
     backlog: dispatcher.backlog,
     /** A stalled client takes one more response into its transport, and does not read it. */
-    watch(key: string, isStalled = false) {
+    watch(key: string, isStalled = false, startRevision = 0) {
       const client = new FakeClient(dispatcher);
-      client.create(key);
+      client.create(key, { startRevision });
       client.take();
       if (isStalled) client.credit = 0;
       return client;
@@ -92,6 +92,21 @@ describe('with a full backlog', () => {
     put('k', KIB);
     tick(100);
     expect([revisions(client), failures()]).toEqual([[5], [null, null, null]]);
+  });
+
+  test('history is delivered up to the first large event, and delays no other watcher', () => {
+    const { tasks, watch, put, stalled } = fill();
+    for (const kib of [40, 40, 40, 100, 1]) put('a', kib * KIB);
+    for (const kib of [40, 40]) put('b', kib * KIB);
+    const clients = ['a', 'b'].map((key) => watch(key, false, 2));
+    tasks.run();
+    expect(clients.map(revisions)).toEqual([
+      [5, 6, 7],
+      [10, 11],
+    ]);
+    stalled[1]!.read(null);
+    tasks.run();
+    expect(revisions(clients[0]!)).toEqual([5, 6, 7, 8, 9]);
   });
 
   test('a large event waits until another client has read', () => {

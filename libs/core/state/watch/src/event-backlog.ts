@@ -4,9 +4,8 @@
  *
  * The store has every event, so a watcher that gets no memory loses nothing: it reads history later. Above
  * half of the allowance, that applies to the streams whose clients are behind. Above all of it, it applies
- * to large events too, and history reads wait. Only while they wait are stalled streams ended.
+ * to large events too. Only while a watcher waits for one are stalled streams ended.
  */
-import { SMALL_REQUEST_BYTES } from '@conclave/base';
 import { STALLED_READER } from '@conclave/memory';
 import type { EncodedEvent } from './encoded-event.js';
 import { EventBlock, type QueuedEvent } from './event-block.js';
@@ -15,6 +14,8 @@ import { EventBlock, type QueuedEvent } from './event-block.js';
 const EVENT_BYTES = 512;
 /** What each stream needs to refer to an event. */
 const REFERENCE_BYTES = 64;
+/** A stream whose client keeps up may always take this much. */
+export const SMALL_BATCH_BYTES = 64 * 1024;
 /** A longer gap between ticks means that this process stalled, not the clients. */
 const TICK_MS_MAX = 500;
 
@@ -50,23 +51,30 @@ export class EventBacklog {
     this.#resumeUnlessFull();
   }
 
-  /** Reports whether a stream whose client keeps up may take these live events. */
-  admits(events: readonly EncodedEvent[], withPrevious: boolean): boolean {
-    if (!this.isFull) return true;
+  /** Returns how many of the events, in whole revisions, a stream whose client keeps up may take. */
+  admitted(events: readonly EncodedEvent[], withPrevious: boolean): number {
+    if (!this.isFull) return events.length;
     let bytes = 0;
-    for (const event of events) if (event.holders === 0) bytes += event.estimateSize(withPrevious);
-    return bytes <= SMALL_REQUEST_BYTES;
+    for (const event of events) {
+      if (event.holders === 0) bytes += event.estimateSize(withPrevious);
+      if (bytes > SMALL_BATCH_BYTES)
+        return events.findIndex((one) => one.revision === event.revision);
+    }
+    return events.length;
   }
 
-  /** Blocks are left out, because their cache has its own bound. */
-  hold(events: readonly QueuedEvent[], withPrevious: boolean): void {
+  /** Returns the size of the events. Blocks are left out, because their cache has its own bound. */
+  hold(events: readonly QueuedEvent[], withPrevious: boolean): number {
+    let heldBytes = 0;
     for (const event of events) {
       if (event instanceof EventBlock) continue;
       const bytes = Math.max(event.heldBytes, EVENT_BYTES + event.estimateSize(withPrevious));
       this.bytes += REFERENCE_BYTES + bytes - event.heldBytes;
       event.heldBytes = bytes;
       event.holders++;
+      heldBytes += bytes;
     }
+    return heldBytes;
   }
 
   release(events: readonly QueuedEvent[]): void {

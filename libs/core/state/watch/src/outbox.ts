@@ -56,6 +56,8 @@ interface Entry {
   readonly control: ChunkedMessage | null;
   readonly events: EventsResponse | null;
   bytes: number;
+  /** The part that counts in the backlog. */
+  heldBytes: number;
   /** Protects the history of a large revision until it has been sent. */
   readonly reader: HistoryReader | null;
 }
@@ -77,6 +79,7 @@ export interface OutboxOptions {
 }
 
 export class Outbox implements PreviousWaiter, WatchBatchSink, BacklogHolder {
+  heldBytes = 0;
   readonly #options: OutboxOptions;
   readonly #sink: WatchSink;
   readonly #header: (revision: Revision) => Uint8Array;
@@ -137,10 +140,6 @@ export class Outbox implements PreviousWaiter, WatchBatchSink, BacklogHolder {
     return this.#bytes;
   }
 
-  get heldBytes(): number {
-    return this.#bytes + (this.#unread?.bytes ?? 0);
-  }
-
   get awaitsClient(): boolean {
     const producing = this.#producing;
     return producing === null ? this.#blocked : !producing.isLoading;
@@ -158,6 +157,7 @@ export class Outbox implements PreviousWaiter, WatchBatchSink, BacklogHolder {
       control: response,
       events: null,
       bytes: ENTRY_BYTES + response.length,
+      heldBytes: 0,
       reader: null,
     });
     this.flush();
@@ -169,17 +169,20 @@ export class Outbox implements PreviousWaiter, WatchBatchSink, BacklogHolder {
    */
   sendEvents(events: EventsResponse, expectsMore = false): number {
     const bytes = events.estimateSize();
-    if (!this.#closed) this.#host.backlog.hold(events.events, events.withPrevious);
+    if (this.#closed) return bytes;
+    const heldBytes = this.#host.backlog.hold(events.events, events.withPrevious);
+    this.heldBytes += heldBytes;
     const last = this.#last;
     const fits = last !== null && last.bytes + bytes <= this.#options.bytesMax * MERGED_SHARE;
     if (fits && last.events?.merge(events) === true) {
       last.bytes += ENTRY_BYTES + bytes;
+      last.heldBytes += heldBytes;
       this.#bytes += ENTRY_BYTES + bytes;
       return bytes;
     }
     const reader = events.hasBlocks ? { next: events.firstRevision, outbox: this } : null;
-    if (reader !== null && !this.#closed) this.#host.retention.add(reader);
-    this.#push({ control: null, events, bytes: ENTRY_BYTES + bytes, reader });
+    if (reader !== null) this.#host.retention.add(reader);
+    this.#push({ control: null, events, bytes: ENTRY_BYTES + bytes, heldBytes, reader });
     const { corked } = this.#host;
     if (expectsMore && corked !== null && last === null && this.isBelowLowWater) corked.push(this);
     else this.flush();
@@ -319,6 +322,7 @@ export class Outbox implements PreviousWaiter, WatchBatchSink, BacklogHolder {
 
   #setUnread(entry: Entry | null): void {
     const response = this.#unread?.events ?? null;
+    this.heldBytes -= this.#unread?.heldBytes ?? 0;
     this.#unread = entry;
     if (response !== null) this.#host.backlog.release(response.events);
   }

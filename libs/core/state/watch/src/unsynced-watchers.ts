@@ -8,7 +8,7 @@ import {
 } from '@conclave/base';
 import { type HistoryResult, type MvccEvent, type MvccStore, RangeSet } from '@conclave/mvcc';
 import { EncodedEvent } from './encoded-event.js';
-import type { EventBacklog } from './event-backlog.js';
+import { type EventBacklog, SMALL_BATCH_BYTES } from './event-backlog.js';
 import { type BlockCache, BlockEncoder, type QueuedEvent } from './event-block.js';
 import type { HistoryRetention } from './history-retention.js';
 import { type ReadGroup, UnsyncedQueue } from './unsynced-queue.js';
@@ -33,7 +33,7 @@ import { type Watcher, type WatcherState, toKeyRange } from './watcher.js';
  * `Watcher.partial`, and delivered together with the last ones.
  *
  * Invariants: at most one read is in flight, and its watchers are in `#group`. Every other unsynced
- * watcher is either in `#queue` or parked on its stream.
+ * watcher is in `#queue`, in `#starved`, or parked on its stream.
  */
 
 /** The keys that are examined to skip, for a new watcher or for all of a read. About 2% of a read. */
@@ -80,6 +80,8 @@ export class UnsyncedWatchers {
   readonly #scheduler: Scheduler;
   readonly #host: UnsyncedWatchersHost;
   readonly #queue = new UnsyncedQueue();
+  /** The watchers whose next revision is too large for the full backlog, oldest first. */
+  readonly #starved = new Set<Watcher>();
   /** Null while no read is in flight. */
   #group: WatcherIndex | null = null;
   #members: Watcher[] = [];
@@ -137,6 +139,7 @@ export class UnsyncedWatchers {
   remove(watcher: Watcher): void {
     watcher.partial = null;
     watcher.stream.parked.delete(watcher);
+    this.#starved.delete(watcher);
     this.#queue.remove(watcher);
     if (watcher.index !== null) {
       assert(watcher.index === this.#group, 'an unsynced watcher is only in the index of its read');
@@ -181,18 +184,32 @@ export class UnsyncedWatchers {
   }
 
   #schedule(): void {
-    if (this.#scheduled || this.#group !== null || this.#queue.bucketCount === 0) return;
+    if (this.#scheduled || this.#group !== null) return;
+    const { backlog } = this.#host;
+    const isStarved = this.#starved.size > 0;
+    if (isStarved && backlog.isFull) backlog.wait(() => this.#schedule());
+    if (this.#queue.bucketCount === 0 && (!isStarved || backlog.isFull)) return;
     this.#scheduled = true;
     this.#scheduledAt = this.#host.published;
     const read = (): void => {
+      if (!backlog.isFull) this.#wakeStarved();
       this.#scheduled = false;
-      const { backlog } = this.#host;
-      if (backlog.isFull) return backlog.wait(() => this.#schedule());
       const group = this.#group === null ? this.#queue.take(this.#rows) : null;
-      if (group !== null) this.#read(group);
+      if (group === null) this.#schedule();
+      else this.#read(group);
     };
     if (this.#urgentReadsLeft > 0) this.#scheduler.yieldTo(read);
     else yieldToBackground(this.#scheduler, read);
+  }
+
+  /** Wakes the watchers of one revision, because the next read may fill the backlog again. */
+  #wakeStarved(): void {
+    const [oldest] = this.#starved;
+    for (const watcher of this.#starved) {
+      if (watcher.next !== oldest?.next) continue;
+      this.#starved.delete(watcher);
+      this.add(watcher);
+    }
   }
 
   #read({ members, lo, sub }: ReadGroup): void {
@@ -240,7 +257,24 @@ export class UnsyncedWatchers {
     }
     const members = this.#endRead();
     const advancing = members.filter((watcher) => watcher.next < reached).length;
-    for (const watcher of members) this.#advance(watcher, reached, advancing);
+    for (const watcher of members) this.#admit(watcher, reached, advancing);
+  }
+
+  /** Advances a watcher as far as the backlog allows. Sending to others may have closed its stream. */
+  #admit(watcher: Watcher, reached: Revision, advancing: number): void {
+    const events = takeNewEvents(watcher);
+    if (watcher.state !== 'unsynced') return;
+    if (events === null || watcher.partial !== null)
+      return this.#advance(watcher, events, reached, advancing);
+    const count = this.#host.backlog.admitted(events, watcher.prevKv);
+    const refused = events[count]?.revision;
+    if (refused === undefined) return this.#advance(watcher, events, reached, advancing);
+    if (count > 0) return this.#advance(watcher, events.slice(0, count), refused, advancing);
+    watcher.next = refused;
+    // A stream whose own client is behind has no claim on the memory of others.
+    if (watcher.outbox.full) return this.add(watcher);
+    this.#host.retention.add(watcher);
+    this.#starved.add(watcher);
   }
 
   /** Ends a read that covered only the changes of `revision` before `sub`. */
@@ -261,10 +295,13 @@ export class UnsyncedWatchers {
     }
   }
 
-  /** Rechecks the watcher's state, because sending can close streams or drain outboxes. */
-  #advance(watcher: Watcher, reached: Revision, advancing: number): void {
-    let events: readonly QueuedEvent[] | null = takeNewEvents(watcher);
-    if (watcher.state !== 'unsynced') return;
+  #advance(
+    watcher: Watcher,
+    read: readonly QueuedEvent[] | null,
+    reached: Revision,
+    advancing: number,
+  ): void {
+    let events = read;
     const held = reached > watcher.next ? (watcher.partial?.blocks ?? []) : [];
     if (held.length > 0) events = [...held, ...(events ?? [])];
     if (events !== null && watcher.stream.outbox.full) {
@@ -327,7 +364,8 @@ export class UnsyncedWatchers {
     let bytes = 0;
     for (const event of events) bytes += event.kv.length;
     const grown = this.#rows * 4;
-    const fitting = bytes === 0 ? grown : Math.ceil((SLICE_BYTES_TARGET / bytes) * events.length);
+    const targetBytes = this.#host.backlog.isFull ? SMALL_BATCH_BYTES : SLICE_BYTES_TARGET;
+    const fitting = bytes === 0 ? grown : Math.ceil((targetBytes / bytes) * events.length);
     this.#rows = Math.max(1, Math.min(grown, fitting, this.#options.historyRowsMax));
   }
 }

@@ -271,13 +271,17 @@ function run(seed: number): { replies: number; fragments: number; compacted: num
     dispatcher.publishLarge({ main: revision, ranges, events: eventsIn });
   };
   const checkers: StreamChecker[] = [];
+  // Two such values exceed what a full backlog admits.
+  const largeChance = random.chance(0.1) ? 0.2 : 0;
   const write = (to: FakeStore): readonly MvccEvent[] => {
     const keys = KEYS.filter(() => random.chance(0.3));
     if (keys.length === 0) keys.push(random.pick(KEYS));
     return to.write(
       ...keys.map((key) => ({
         key,
-        value: random.chance(0.3) ? null : 'v'.repeat(random.below(40)),
+        value: random.chance(0.3)
+          ? null
+          : 'v'.repeat(random.chance(largeChance) ? 40_000 : random.below(40)),
       })),
     );
   };

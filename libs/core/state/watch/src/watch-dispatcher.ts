@@ -454,7 +454,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     const events = watcher.takeBatch();
     // An earlier delivery may have closed its stream.
     if (watcher.state !== 'synced') return;
-    const fits = !watcher.outbox.full && this.backlog.admits(events, watcher.prevKv);
+    const fits = !watcher.outbox.full && this.backlog.admitted(events, watcher.prevKv) > 0;
     if (!fits || this.#exceedsOutbox(watcher, events)) this.#fallBack(watcher, revision);
     else {
       watcher.next = revision + 1;
