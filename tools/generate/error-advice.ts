@@ -204,7 +204,7 @@ export const TRANSPORT_ERRORS: readonly DocumentedError[] = [
   [
     'UNAVAILABLE',
     'conclave: the server ended the stream to free memory; open it again',
-    "Most clients resume their watches by themselves. Repeat a `Lock` or `Campaign`. Compact the history, or raise the container's memory limit.",
+    "Most clients resume their watches by themselves. Repeat a `Lock` or `Campaign`. Fix a client that does not read its watch, compact the history, or raise the container's memory limit.",
   ],
   [
     'RESOURCE_EXHAUSTED',

@@ -102,12 +102,14 @@ export class MemoryLedger implements RequestRoom {
   fits(request: Footprint): boolean {
     const { free } = this;
     if (memoryShare(free, request) <= 1) return true;
+    return residentBytes(request) > free.totalBytes
+      ? this.#refuse(residentBytes(request), free.totalBytes)
+      : this.#refuse(request.heapBytes, free.heapBytes, '--max-old-space-size in NODE_OPTIONS');
+  }
+
+  #refuse(needed: number, available: number, limit = 'the memory limit'): false {
     if (this.#nowMs - this.#warnedMs < WARNING_MS) return false;
     this.#warnedMs = this.#nowMs;
-    const [needed, available, limit] =
-      residentBytes(request) > free.totalBytes
-        ? [residentBytes(request), free.totalBytes, 'the memory limit']
-        : [request.heapBytes, free.heapBytes, '--max-old-space-size in NODE_OPTIONS'];
     this.#ports.probe.log('warn', 'refused a request that does not fit into memory', {
       'needed-bytes': Math.round(needed),
       'free-bytes': Math.round(available),
@@ -119,7 +121,8 @@ export class MemoryLedger implements RequestRoom {
   /** Reports whether the state may grow by this much without taking what clients and requests need. */
   canKeep(bytes: number): boolean {
     const heldBytes = residentBytes(this.#ports.state()) + residentBytes(this.clients.footprint);
-    return heldBytes + bytes <= this.#plan.lasting.totalBytes;
+    const leftBytes = Math.max(0, this.#plan.lasting.totalBytes - heldBytes);
+    return bytes <= leftBytes || this.#refuse(bytes, leftBytes);
   }
 
   /** Returns how many rows of at most this size a scan may read before it knows their sizes. */

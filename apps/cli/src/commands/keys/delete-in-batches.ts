@@ -4,13 +4,17 @@
  * interrupted can be repeated.
  */
 import { concatBytes } from '@conclave/base';
-import { DeleteRangeResponse, EtcdError, KvService, SMALL_DELETE_KEYS } from '@conclave/wire';
+import {
+  DeleteRangeResponse,
+  EtcdError,
+  KvService,
+  SMALL_DELETE_KEYS,
+  SMALL_DELETE_BYTES,
+} from '@conclave/wire';
 import type { Endpoints } from '../../shared/connection/endpoints.js';
 import { failureText } from '../../shared/subcommand/errors.js';
 import type { KeyRange } from '../../shared/subcommand/key-selection.js';
 
-/** Of the keys in a batch. A longer key is a batch of its own. */
-const BATCH_BYTES_MAX = 1024 * 1024;
 /** The length of the keys is not known yet. */
 const FIRST_PAGE_KEYS = 16;
 /** A compaction visits every key of the store. */
@@ -51,7 +55,7 @@ export async function deleteInBatches(
 function nextBatch(keys: readonly Uint8Array[]): readonly Uint8Array[] {
   let bytes = 0;
   const end = keys.findIndex(
-    ({ length }, i) => (bytes += length) > BATCH_BYTES_MAX || i === keys.length - 1,
+    ({ length }, i) => (bytes += length) > SMALL_DELETE_BYTES || i === keys.length - 1,
   );
   return keys.slice(0, Math.max(1, end));
 }

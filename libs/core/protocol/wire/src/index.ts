@@ -136,6 +136,7 @@ export {
   DELETE_TOO_LARGE,
   QUOTA_PREFIX_BYTES_MAX,
   QuotaError,
+  SMALL_DELETE_BYTES,
   SMALL_DELETE_KEYS,
 } from './quota-constants.js';
 export {

@@ -9,10 +9,12 @@ export const QuotaError = {
 export const QUOTA_PREFIX_BYTES_MAX = 256;
 
 /**
- * A delete of this many keys is never refused, so that a full member can always be cleaned up. It is not a
+ * A delete within both limits is never refused, so that a full member can always be cleaned up. It is not a
  * large write, so the limit on unwritten state slows a series of them.
  */
 export const SMALL_DELETE_KEYS = 4_000;
+/** The total length of the keys. A single key may be longer. */
+export const SMALL_DELETE_BYTES = 1024 * 1024;
 
 /** The beginning of the message with which a member refuses a larger delete. etcd has no such error. */
 export const DELETE_TOO_LARGE = 'conclave: the delete is too large';

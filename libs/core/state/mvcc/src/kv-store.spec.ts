@@ -514,18 +514,39 @@ describe('load', () => {
 
   it('a page of history fits even if large values follow small ones, also after a restart', () => {
     const scans = jest.spyOn(at.engine, 'scan');
-    const largestPage = (): number => {
+    const largestPage = (lo = 2): number => {
       at.flush();
       at.reopen();
       scans.mockClear();
       const ranges = [{ key: '', end: null }];
-      at.history({ lo: 2, ranges, limit: 100, prevKv: false, pageBytesMax: 300_000 });
+      at.history({ lo, ranges, limit: 100, prevKv: false, pageBytesMax: 300_000 });
       return Math.max(...scans.mock.calls.map(([, , limit]) => limit));
     };
     for (let i = 0; i < 40; i++) put(`k${i}`, 'small');
     expect(largestPage()).toBe(10);
     put('large', 'x'.repeat(100_000));
     expect(largestPage()).toBe(3);
+    for (let i = 0; i < 40; i++) put(`k${i}`, 'small');
+    expect(largestPage(43)).toBe(10);
+  });
+
+  it('a delete of long keys reaches the engine in parts, and has all of its events', () => {
+    const keys = Array.from({ length: 9 }, (_, i) => `k${i}`.padEnd(400_000, 'x'));
+    for (const key of keys) put(key, '');
+    at.flush();
+    const writes = jest.spyOn(at.engine, 'write');
+    del('k', 'l');
+    const deleted = (): unknown => {
+      const ranges = [{ key: '', end: null }];
+      const result = at.history({ lo: 11, sub: 4, ranges, limit: 1, prevKv: false });
+      return result.ok && result.events.map(({ key }) => keys.indexOf(key));
+    };
+    expect(deleted()).toEqual([4, 5, 6, 7, 8]);
+    at.flush();
+    const parts = writes.mock.calls.flatMap(([ops]) => ops.filter((op) => op.type === 'insert'));
+    expect(parts.map((part) => part.rows().length)).toEqual([3, 1, 3, 1, 3, 1]);
+    at.reopen();
+    expect([at.store.keyCount, deleted()]).toEqual([0, [4, 5, 6, 7, 8]]);
   });
 
   it('a history read scans large values about a megabyte at a time', () => {

@@ -163,7 +163,7 @@ export interface HistoryQuery {
   readonly sub?: number;
   /** The number of versions to examine. If it is set, the result may end inside revision `lo`. */
   readonly rowsMax?: number;
-  /** The most that one page may take, even if all of its rows are as large as the largest record. */
+  /** The most that one page may take, even if all of its rows are as large as the largest later record. */
   readonly pageBytesMax?: number;
   /** Reads larger pages, outside the time budget of background jobs, to keep up with writes. */
   readonly isUrgent?: boolean;

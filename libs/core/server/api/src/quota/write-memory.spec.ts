@@ -109,6 +109,19 @@ test('a large delete holds its memory until it has been applied', () => {
   expect(counted.mock.calls).toEqual([[720_000], [-720_000]]);
 });
 
+test('wide transactions take turns if their decoded operations do not fit together', () => {
+  const bench = limit(new Bench(), 8 * MIB);
+  const { ledger } = bench.api;
+  const [wide, narrow] = [{ success: times(1_000, get) }, { success: times(20, get) }];
+  const release = ledger.setAside(3 * MIB);
+  expect(bench.status(TXN, wide)).toBe('8 etcdserver: too many requests');
+  bench.ok(TXN, narrow);
+  release();
+  const counted = jest.spyOn(ledger.requests, 'count');
+  bench.ok(TXN, wide);
+  expect(counted.mock.calls).toEqual([[1_000_000], [-1_000_000]]);
+});
+
 test('deletes that have not been applied count too', () => {
   const bench = filled(new Bench(), 72 * 20_000);
   const release = bench.api.ledger.setAside(72 * 12_000);
@@ -127,10 +140,10 @@ test('deletes that have not reached the engine count too', () => {
 
 test('keys with many versions need more memory to delete', () => {
   const bench = filled(new Bench(), Infinity);
-  for (let i = 0; i < 8; i++) bench.ok(TXN, { success: times(1_000, put) });
+  for (let i = 0; i < 8; i++) bench.ok(TXN, { success: times(5_000, put) });
   limit(bench, 72 * 20_000);
   expect(bench.status(DELETE, keys(0, 11_000))).toMatch(/too little memory/);
-  bench.ok(DELETE, keys(1_000, 12_000));
+  bench.ok(DELETE, keys(5_000, 16_000));
 });
 
 test('a member without free memory still deletes keys and small ranges, and revokes leases', () => {
@@ -142,6 +155,19 @@ test('a member without free memory still deletes keys and small ranges, and revo
   bench.ok(DELETE, keys(0, 8_000));
   bench.ok('/etcdserverpb.Lease/LeaseGrant', { ID: 1n, TTL: 60 });
   bench.ok('/etcdserverpb.Lease/LeaseRevoke', { ID: 1n });
+});
+
+test('the size of a delete that always works, and the advice, follow the length of the keys', () => {
+  const bench = limit(new Bench(), Infinity);
+  for (let i = 0; i < 600; i++) {
+    const key = new Uint8Array(4_096);
+    key.set(keyAt(i));
+    bench.ok('/etcdserverpb.KV/Put', { key });
+  }
+  limit(bench, 0);
+  expect(bench.status(DELETE, keys(0, 257))).toMatch(/delete 257 keys at once; .* about 256 keys/);
+  bench.ok(DELETE, keys(0, 256));
+  limit(bench, 8 * MIB).ok(DELETE, keys(0, 600));
 });
 
 test('does not reveal the number of keys to a user without permission', () => {

@@ -19,6 +19,7 @@ import {
   type TxnRequest,
   exceedsTxnOperations,
   weighTxn,
+  SMALL_DELETE_BYTES,
 } from '@conclave/wire';
 import type { Access } from '../auth/access.js';
 import type { UnaryCall } from '../call/unary-call.js';
@@ -28,7 +29,11 @@ import { REQUEST_COPIES } from './member-ledger.js';
 /** The heap for the parts of a transaction, in bytes. */
 const TXN_HEAP = { decoded: 200, range: 800, put: 650, deleteRange: 170 };
 /** A smaller transaction has too few operations to matter, so it is not scanned. */
-const SCANNED_BYTES_MIN = 64 * 1024;
+const SCANNED_BYTES_MIN = 2 * 1024;
+/** A lighter transaction is covered by the memory that its call has taken. */
+const COUNTED_HEAP_BYTES_MIN = 64 * 1024;
+/** Wide transactions share this part of what is free, unless one runs alone. */
+const WIDE_SHARE = 1 / 2;
 
 /** In addition to the key itself: 18 bytes in the index, and 13 until the write reaches RocksDB. */
 const DELETED_KEY_BYTES = 31;
@@ -36,8 +41,8 @@ const DELETED_KEY_BYTES = 31;
 const OBJECT_KEY_BYTES = 80;
 /** Measured. It covers the replaced buffers of the index, and the rows on their way to RocksDB. */
 const DELETE_OVERHEAD = 1.8;
-/** The keys from which the average cost is estimated. This bounds the time of the check. */
-const SAMPLED_KEYS = 1_024;
+/** The keys that are examined, including deleted ones. This bounds the time of the check. */
+const SAMPLED_KEYS = 2 * SMALL_DELETE_KEYS;
 /** The advised part of the largest delete, which still fits when the tombstones have taken some memory. */
 const ADVISED_SHARE = 1 / 4;
 
@@ -62,20 +67,25 @@ export class WriteMemory {
   admit(call: UnaryCall): boolean {
     const { request } = call;
     if (request.length < SCANNED_BYTES_MIN || call.row.path !== KvService.txn.path) return true;
-    const error = this.#checkTxn(request);
-    if (error !== null) call.end(Status.INVALID_ARGUMENT, error);
-    return error === null;
+    try {
+      this.#admitTxn(call, weighTxn(request, TXN_HEAP));
+    } catch (error) {
+      // The method reports the error, because it also scans the request before it decodes it.
+      if (!(error instanceof DecodeError)) throw error;
+    }
+    return !call.isFinished;
   }
 
   /** Like `admit`, for the keys that the range deletes in any branch of a write cover now. */
   admitDeletes(call: UnaryCall, write: Delete): boolean {
     const machine = this.#machine;
-    if (machine.store.index.size <= SMALL_DELETE_KEYS) return true;
     const ranges = deletedRanges(write);
     if (ranges.length === 0) return true;
     const { keys, largest } = this.#count(ranges);
-    if (keys <= SMALL_DELETE_KEYS) return true;
-    const bytesPerKey = DELETE_OVERHEAD * this.#bytesPerKey(largest);
+    if (keys <= smallDeleteKeys(machine.store.index.keyLengthMax)) return true;
+    const { keyLength, bytesPerKey } = this.#sample(largest);
+    const smallKeys = smallDeleteKeys(keyLength);
+    if (keys <= smallKeys) return true;
     const keysMax = this.#ledger.free.totalBytes / bytesPerKey;
     const earlierKeys = machine.store.unwrittenDeletions + this.#ledger.setAsideBytes / bytesPerKey;
     if (keys + earlierKeys <= keysMax) {
@@ -89,11 +99,11 @@ export class WriteMemory {
       call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
       return false;
     }
-    const advised = Math.max(1, Math.floor((ADVISED_SHARE * keysMax) / SMALL_DELETE_KEYS));
+    const advised = Math.max(1, Math.floor((ADVISED_SHARE * keysMax) / smallKeys));
     call.end(
       Status.INVALID_ARGUMENT,
       `${DELETE_TOO_LARGE}: the member has too little memory to delete ${keys} keys at once; ` +
-        `run conclavectl del with --batch-and-compact, or delete about ${advised * SMALL_DELETE_KEYS} keys at a time and compact the history`,
+        `run conclavectl del with --batch-and-compact, or delete about ${advised * smallKeys} keys at a time and compact the history`,
     );
     return false;
   }
@@ -114,22 +124,23 @@ export class WriteMemory {
     return !call.isFinished;
   }
 
-  #checkTxn(body: Uint8Array): string | null {
-    try {
-      const heapBytes = weighTxn(body, TXN_HEAP);
-      const footprint = { heapBytes, nativeBytes: REQUEST_COPIES * body.length };
-      if (memoryShare(this.#ledger.free, footprint) <= 1) return null;
+  #admitTxn(call: UnaryCall, heapBytes: number): void {
+    const [ledger, body] = [this.#ledger, call.request];
+    const { free, setAsideBytes } = ledger;
+    const footprint = { heapBytes, nativeBytes: REQUEST_COPIES * body.length };
+    if (memoryShare(free, footprint) > 1) {
       // The method returns etcd's exact error for this one, without decoding it.
-      if (exceedsTxnOperations(body, this.#options.maxTxnOps)) return null;
+      if (exceedsTxnOperations(body, this.#options.maxTxnOps)) return;
       const isWide = exceedsTxnOperations(body, API_DEFAULTS.maxTxnOps);
-      if ((!isWide && body.length <= DEFAULT_MESSAGE_BYTES) || this.#ledger.fits(footprint))
-        return null;
-      return isWide ? EtcdError.TOO_MANY_OPERATIONS : EtcdError.REQUEST_TOO_LARGE;
-    } catch (error) {
-      // The method reports the error, because it also scans the request before it decodes it.
-      if (error instanceof DecodeError) return null;
-      throw error;
+      const error = isWide ? EtcdError.TOO_MANY_OPERATIONS : EtcdError.REQUEST_TOO_LARGE;
+      if ((isWide || body.length > DEFAULT_MESSAGE_BYTES) && !ledger.fits(footprint))
+        return call.end(Status.INVALID_ARGUMENT, error);
     }
+    if (heapBytes < COUNTED_HEAP_BYTES_MIN) return;
+    const all = { heapBytes: setAsideBytes + heapBytes, nativeBytes: 0 };
+    if (setAsideBytes > 0 && memoryShare(free, all) > WIDE_SHARE)
+      call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
+    else call.onFinished(ledger.setAside(heapBytes));
   }
 
   /** Returns the number of keys in the ranges, and the range with the most. */
@@ -145,19 +156,26 @@ export class WriteMemory {
     return { keys, largest };
   }
 
-  /** Returns the average cost of deleting the keys at the start of a range. */
-  #bytesPerKey(range: KeyRange): number {
-    const { index } = this.#machine.store;
-    let sampled = 0;
-    let bytes = 0;
-    index.walk(range.key, range.end, SAMPLED_KEYS, ({ key, length }) => {
-      sampled++;
-      bytes +=
-        DELETED_KEY_BYTES + key.length + (length > PACKED_VERSIONS_MAX ? OBJECT_KEY_BYTES : 0);
-      return true;
+  /** Returns the averages for the live keys at the start of a range. */
+  #sample(range: KeyRange): { keyLength: number; bytesPerKey: number } {
+    let [keys, keyBytes, objects] = [0, 0, 0];
+    this.#machine.store.index.walk(range.key, range.end, SAMPLED_KEYS, ({ key, length, alive }) => {
+      if (!alive) return true;
+      keyBytes += key.length;
+      if (length > PACKED_VERSIONS_MAX) objects++;
+      return ++keys < SMALL_DELETE_KEYS;
     });
-    return bytes / sampled;
+    const [keyLength = 0, objectShare = 0] = keys === 0 ? [] : [keyBytes / keys, objects / keys];
+    const bytes = DELETED_KEY_BYTES + keyLength + objectShare * OBJECT_KEY_BYTES;
+    return { keyLength, bytesPerKey: DELETE_OVERHEAD * bytes };
   }
+}
+
+/** Returns how many keys of this length a delete may always have. */
+function smallDeleteKeys(keyLength: number): number {
+  // The tolerance is for the rounding of an average.
+  const fitting = Math.floor((SMALL_DELETE_BYTES + 1) / keyLength);
+  return Math.max(1, Math.min(SMALL_DELETE_KEYS, fitting));
 }
 
 /** Omits the deletes of single keys, which `TXN_HEAP` covers. */

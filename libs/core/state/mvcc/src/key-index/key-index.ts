@@ -57,7 +57,8 @@ export class KeyIndex {
   #size = 0;
   #versions = 0;
   #changes = 0;
-  #recordBytesMax = 0;
+  /** At `n`, the newest revision that has a record whose size has `n` bits. */
+  readonly #newestBySize = new Float64Array(33);
   /** The key of the last search, which ended in `#leaf` at `#at`. A write repeats its search. */
   #searched: ByteString | null = null;
   #at = 0;
@@ -87,9 +88,9 @@ export class KeyIndex {
     return this.#changes;
   }
 
-  /** The size of the largest record that was added since the index was empty. */
-  get recordBytesMax(): number {
-    return this.#recordBytesMax;
+  /** An upper bound for the size of the records from this revision on. */
+  recordBytesMax(from: Revision): number {
+    return 2 ** this.#newestBySize.findLastIndex((newest) => newest >= Math.max(1, from));
   }
 
   get footprint(): Footprint {
@@ -132,10 +133,11 @@ export class KeyIndex {
     return true;
   }
 
-  #count({ size }: StoredVersion): void {
+  #count({ main, size }: StoredVersion): void {
     this.#versions++;
     this.#changes++;
-    if (size > this.#recordBytesMax) this.#recordBytesMax = size;
+    const bits = 32 - Math.clz32(size);
+    this.#newestBySize[bits] = Math.max(main, this.#newestBySize[bits] as number);
   }
 
   /**
@@ -327,7 +329,7 @@ export class KeyIndex {
     this.#size = 0;
     this.#versions = 0;
     this.#changes = 0;
-    this.#recordBytesMax = 0;
+    this.#newestBySize.fill(0);
     this.#searched = null;
   }
 

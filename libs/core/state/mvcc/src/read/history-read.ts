@@ -255,7 +255,8 @@ class RevisionScan {
   #scan(): void {
     const { records, index, failed } = this.#state;
     const hi = Math.min(this.#hi, records.overlay.engineMain + 1);
-    const limit = Math.min(this.#rowsMax, Math.ceil(this.pageBytesMax / index.recordBytesMax));
+    const fitting = Math.ceil(this.pageBytesMax / index.recordBytesMax(this.#next));
+    const limit = Math.min(this.#rowsMax, fitting);
     const from = versionRow(this.#next, this.#sub, false);
     records.engine.scan(from, versionRowsFrom(hi), limit, (failure, rows) => {
       if (this.#epoch !== records.epoch) return;

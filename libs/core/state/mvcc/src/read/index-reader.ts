@@ -39,6 +39,11 @@ export class IndexReader {
     return this.#state.index.versions;
   }
 
+  /** An upper bound for the length of every key. */
+  get keyLengthMax(): number {
+    return this.#state.index.recordBytesMax(1);
+  }
+
   /** Returns the revision at which to read, or the reason why it is unreadable. 0 means the current one. */
   resolve(requested: Revision): Revision | MvccErrorCode {
     return readRevision(this.#state, requested);

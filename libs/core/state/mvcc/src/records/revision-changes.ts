@@ -4,7 +4,7 @@
  * The versions are packed into index rows as they are added. A deletion has no object of its own:
  * its record, its version row and its event are derived from the index row on demand.
  *
- * Invariant: every index row except the last has `partRows` versions.
+ * An index row ends after `partRows` versions, or after `PART_BYTES` of deleted keys.
  */
 import {
   type ByteString,
@@ -23,6 +23,15 @@ import type { KeyRange, LargeRevision, MvccEvent, StoredVersion } from '../types
 
 /** Estimated memory per put in addition to its record. */
 const PUT_BYTES = 200;
+/** The keys of a part are copied several times on their way to the engine. */
+export const PART_BYTES = 1024 * 1024;
+
+interface Part {
+  /** Its sub revisions are `[from, to)`. */
+  readonly from: number;
+  readonly to: number;
+  readonly indexRow: Uint8Array;
+}
 
 export class RevisionChanges implements LargeRevision {
   readonly main: Revision;
@@ -38,7 +47,8 @@ export class RevisionChanges implements LargeRevision {
   readonly #index: KeyIndex;
   readonly #partRows: number;
   readonly #packer = new VersionPacker();
-  readonly #parts: Uint8Array[] = [];
+  readonly #parts: Part[] = [];
+  #partBytes = 0;
   /** The records of the puts, by sub revision. */
   readonly #puts = new Map<number, Uint8Array>();
   readonly #slab = new Slab();
@@ -85,7 +95,7 @@ export class RevisionChanges implements LargeRevision {
 
   /** Call this after the last change, and before reading any. */
   finish(): void {
-    if (this.#packer.count > 0) this.#parts.push(this.#packer.take());
+    if (this.#packer.count > 0) this.#endPart();
   }
 
   /** Returns null for a deletion. */
@@ -100,8 +110,9 @@ export class RevisionChanges implements LargeRevision {
 
   /** Iterates over the versions from sub revision `from` on. The object is reused. */
   *#versions(from: number): Generator<PackedVersion, void, void> {
-    for (let part = Math.floor(from / this.#partRows); part < this.#parts.length; part++) {
-      const reader = new IndexRowReader(this.#parts[part] as Uint8Array);
+    for (const { to, indexRow } of this.#parts) {
+      if (to <= from) continue;
+      const reader = new IndexRowReader(indexRow);
       for (let version = reader.next(); version !== null; version = reader.next()) {
         if (version.sub >= from) yield version;
       }
@@ -122,15 +133,13 @@ export class RevisionChanges implements LargeRevision {
   /** Appends the operations that write the version rows and the index rows. */
   appendOps(ops: EngineOp[]): void {
     const { main } = this;
-    this.#parts.forEach((value, part) => {
-      const from = part * this.#partRows;
-      const to = Math.min(from + this.#partRows, this.size);
+    for (const { from, to, indexRow: value } of this.#parts) {
       const [lo, hi] = [versionRow(main, from, false), versionRow(main, to, false)];
       ops.push({ type: 'insert', lo, hi, rows: () => this.rows(from, to - from) });
       const key = copiedIndexRow(main, to - 1);
       const rows = (): EngineRow[] => [{ key, value }];
       ops.push({ type: 'insert', lo: key, hi: copiedIndexRow(main, to), rows });
-    });
+    }
   }
 
   events({ key: from, end }: KeyRange, keysMax: number): MvccEvent[] | null {
@@ -159,12 +168,20 @@ export class RevisionChanges implements LargeRevision {
     );
     tombstone.crc = crc32c(bytes, this.#headerCrcs[length], 0, length) | 0;
     this.#packer.addTombstone(bytes, length, tombstone);
+    this.#partBytes += length;
     this.#added(tombstone);
     return tombstone;
   }
 
   #added({ crc }: StoredVersion): void {
     this.checksum = (this.checksum + crc) | 0;
-    if (++this.size % this.#partRows === 0) this.#parts.push(this.#packer.take());
+    this.size++;
+    if (this.#packer.count === this.#partRows || this.#partBytes >= PART_BYTES) this.#endPart();
+  }
+
+  #endPart(): void {
+    const from = this.size - this.#packer.count;
+    this.#parts.push({ from, to: this.size, indexRow: this.#packer.take() });
+    this.#partBytes = 0;
   }
 }

@@ -5,7 +5,8 @@
  * caches do not change until `commit` makes the revision visible in one step. A crash or a snapshot
  * therefore discards a pending revision completely.
  *
- * The changes are listed as events until there are more than `listedMax`, and then packed.
+ * The changes are listed as events until there are more than `listedMax`, or `PART_BYTES` of deleted keys.
+ * They are then packed.
  */
 import {
   type ByteString,
@@ -19,7 +20,7 @@ import type { PutRequest } from '@conclave/wire';
 import { PackedVersion, storedVersion } from '../encoding/packed-version.js';
 import { encodeDeleted, encodeRecord, encodeTombstone, recordKey } from '../encoding/record.js';
 import type { KeyHistory } from '../key-index/key-history.js';
-import { RevisionChanges } from '../records/revision-changes.js';
+import { PART_BYTES, RevisionChanges } from '../records/revision-changes.js';
 import type { StoreState } from '../state.js';
 import type {
   AttachedKeys,
@@ -83,6 +84,7 @@ export class PendingRevision {
   readonly #main: Revision;
   readonly #listedMax: number;
   #listed: Change[] = [];
+  #deletedBytes = 0;
   #packed: RevisionChanges | null = null;
   #moves: LeaseMove[] | null = null;
 
@@ -180,6 +182,7 @@ export class PendingRevision {
     const sub = this.size++;
     if (packed !== null) return packed.addDelete(isPacked ? live : live.key);
     const { key } = live;
+    this.#deletedBytes += key.length;
     const record = encodeTombstone(key);
     const tombstone = storedVersion(this.#main, sub, 0, 0, 0n, true, record);
     let previous: Version | null = null;
@@ -197,7 +200,8 @@ export class PendingRevision {
 
   /** Returns null if the next change can be listed. */
   #packedIfFull(): RevisionChanges | null {
-    if (this.#packed !== null || this.size < this.#listedMax) return this.#packed;
+    const fits = this.size < this.#listedMax && this.#deletedBytes <= PART_BYTES;
+    if (this.#packed !== null || fits) return this.#packed;
     // A row costs the engine several times what a key costs here.
     const partRows = Math.ceil(this.#listedMax / 4);
     const packed = new RevisionChanges(this.#main, this.#state.index, partRows);
