@@ -112,8 +112,8 @@ test('a large delete holds its memory until it has been applied', () => {
 test('wide transactions take turns if their decoded operations do not fit together', () => {
   const bench = limit(new Bench(), 8 * MIB);
   const { ledger } = bench.api;
-  const [wide, narrow] = [{ success: times(1_000, get) }, { success: times(20, get) }];
-  const release = ledger.setAside(3 * MIB);
+  const [wide, narrow] = [{ success: times(1_000, get) }, { success: times(128, put) }];
+  const release = ledger.setAside(4 * MIB);
   expect(bench.status(TXN, wide)).toBe('8 etcdserver: too many requests');
   bench.ok(TXN, narrow);
   release();

@@ -28,6 +28,8 @@ import { REQUEST_COPIES } from './member-ledger.js';
 
 /** The heap for the parts of a transaction, in bytes. */
 const TXN_HEAP = { decoded: 200, range: 800, put: 650, deleteRange: 170 };
+/** Writes run one at a time, so a transaction that waits holds only this. */
+const PENDING_HEAP = { ...TXN_HEAP, put: 0, deleteRange: 0 };
 /** A smaller transaction has too few operations to matter, so it is not scanned. */
 const SCANNED_BYTES_MIN = 2 * 1024;
 /** A lighter transaction is covered by the memory that its call has taken. */
@@ -136,11 +138,12 @@ export class WriteMemory {
       if ((isWide || body.length > DEFAULT_MESSAGE_BYTES) && !ledger.fits(footprint))
         return call.end(Status.INVALID_ARGUMENT, error);
     }
-    if (heapBytes < COUNTED_HEAP_BYTES_MIN) return;
-    const all = { heapBytes: setAsideBytes + heapBytes, nativeBytes: 0 };
+    const heldBytes = heapBytes < COUNTED_HEAP_BYTES_MIN ? 0 : weighTxn(body, PENDING_HEAP);
+    if (heldBytes < COUNTED_HEAP_BYTES_MIN) return;
+    const all = { heapBytes: setAsideBytes + heldBytes, nativeBytes: 0 };
     if (setAsideBytes > 0 && memoryShare(free, all) > WIDE_SHARE)
       call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
-    else call.onFinished(ledger.setAside(heapBytes));
+    else call.onFinished(ledger.setAside(heldBytes));
   }
 
   /** Returns the number of keys in the ranges, and the range with the most. */

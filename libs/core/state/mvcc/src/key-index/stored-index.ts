@@ -1,5 +1,5 @@
 /** Saves the key index in the engine, and loads it at startup. */
-import type { ByteString, EngineRow, Revision } from '@conclave/base';
+import { type ByteString, type EngineRow, type Revision, announcePart } from '@conclave/base';
 import {
   IndexRowReader,
   type PackedVersion,
@@ -286,6 +286,7 @@ export class IndexLoader {
         page = this.#readPage(rowAfter(last.key), hi, limit);
       }
       for (const row of rows) {
+        announcePart(row.value.length);
         if (!(yield* visit.call(this, row)) || this.#error !== null) return rowAfter(row.key);
       }
       if (last === undefined) return null;
