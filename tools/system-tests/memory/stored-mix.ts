@@ -19,6 +19,8 @@ const KINDS = Object.keys(WEIGHTS) as Kind[];
 /** A batch takes roughly 100 kB, so this many for each MiB of the limit fill about half of a member. */
 const BATCHES_PER_MIB = 2;
 const CONCURRENT_BATCHES = 8;
+/** No request of the fill may be refused, so it must not be a burst itself. */
+const CONCURRENT_TXNS = 4;
 const FULLNESS_TOLERANCE = 0.005;
 /** No lease expires during a run. */
 const TTL = 86_400;
@@ -83,8 +85,11 @@ export class StoredMix {
     const name = (length: number): string => `mix/${kind}/`.padEnd(length, hex() + hex());
     const key = (length: number): Buffer => bytesOf(name(length));
     const value = bytesOf('v'.repeat(random.below(100)));
-    const txns = (n: number, fields: (i: number) => Partial<PutRequest>): Promise<unknown> =>
-      Promise.all(times(n, () => putAll(client, times(TXN_PUTS, fields))));
+    const txns = async (n: number, fields: (i: number) => Partial<PutRequest>): Promise<void> => {
+      const send = (): Promise<unknown> => putAll(client, times(TXN_PUTS, fields));
+      for (let left = n; left > 0; left -= CONCURRENT_TXNS)
+        await Promise.all(times(Math.min(left, CONCURRENT_TXNS), send));
+    };
     switch (kind) {
       case 'short':
         return txns(10, () => ({ key: key(24 + random.below(40)), value }));

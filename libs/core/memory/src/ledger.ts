@@ -24,6 +24,8 @@ const PLAN_MS = 10_000;
 const CACHED_SHARE = 1 / 2;
 /** Unread events take at most this part of what is free. */
 const EVENTS_SHARE = 1 / 3;
+/** One write may keep this part of what is left, so large ones leave room for small ones and clients. */
+const KEPT_SHARE = 1 / 4;
 /** A member whose data exceeds its limit must still accept the requests that empty it. */
 const ROOM_BYTES_MIN = 8 * 2 ** 20;
 /** Several scans can run at once, each with rows that it has read ahead. */
@@ -121,7 +123,7 @@ export class MemoryLedger implements RequestRoom {
   /** Reports whether the state may grow by this much without taking what clients and requests need. */
   canKeep(bytes: number): boolean {
     const heldBytes = residentBytes(this.#ports.state()) + residentBytes(this.clients.footprint);
-    const leftBytes = Math.max(0, this.#plan.lasting.totalBytes - heldBytes);
+    const leftBytes = KEPT_SHARE * Math.max(0, this.#plan.state.totalBytes - heldBytes);
     return bytes <= leftBytes || this.#refuse(bytes, leftBytes);
   }
 

@@ -56,7 +56,7 @@ test('returns a store error as a response with the current index', () => {
 
 test('large events must fit into memory, and small writes and deletes always do', () => {
   const kB = (n: number) => ({ heapBytes: Infinity, totalBytes: n * 1_000 });
-  const plan = { ...fixedMemory().plan(), lasting: kB(200), usable: kB(640) };
+  const plan = { ...fixedMemory().plan(), state: kB(320), usable: kB(640) };
   const bench = new Bench({ memoryHost: { plan: () => plan, usedBytes: () => 0 } });
   bench.replica.raiseFeature(FEATURE_SUPPORTED);
   const status = (val: string, path = '/a') => bench.status(DO, { method: 'PUT', path, val });

@@ -34,8 +34,8 @@ const PENDING_HEAP = { ...TXN_HEAP, put: 0, deleteRange: 0 };
 const SCANNED_BYTES_MIN = 2 * 1024;
 /** A lighter transaction is covered by the memory that its call has taken. */
 const COUNTED_HEAP_BYTES_MIN = 64 * 1024;
-/** Wide transactions share this part of what is free, unless one runs alone. */
-const WIDE_SHARE = 1 / 2;
+/** Wide transactions and large events share this part of what is free, unless one runs alone. */
+const SET_ASIDE_SHARE = 1 / 2;
 
 /** In addition to the key itself: 18 bytes in the index, and 13 until the write reaches RocksDB. */
 const DELETED_KEY_BYTES = 31;
@@ -120,15 +120,13 @@ export class WriteMemory {
     if (!ledger.fits({ heapBytes: 0, nativeBytes: bytes }))
       call.end(Status.INVALID_ARGUMENT, EtcdError.REQUEST_TOO_LARGE);
     else if (keptBytes > 0 && !ledger.canKeep(keptBytes)) call.fail('no-space');
-    else if (ledger.setAsideBytes + bytes > ledger.free.totalBytes)
-      call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
-    else call.onFinished(ledger.setAside(bytes));
+    else this.#setAside(call, bytes);
     return !call.isFinished;
   }
 
   #admitTxn(call: UnaryCall, heapBytes: number): void {
     const [ledger, body] = [this.#ledger, call.request];
-    const { free, setAsideBytes } = ledger;
+    const { free } = ledger;
     const footprint = { heapBytes, nativeBytes: REQUEST_COPIES * body.length };
     if (memoryShare(free, footprint) > 1) {
       // The method returns etcd's exact error for this one, without decoding it.
@@ -139,11 +137,15 @@ export class WriteMemory {
         return call.end(Status.INVALID_ARGUMENT, error);
     }
     const heldBytes = heapBytes < COUNTED_HEAP_BYTES_MIN ? 0 : weighTxn(body, PENDING_HEAP);
-    if (heldBytes < COUNTED_HEAP_BYTES_MIN) return;
-    const all = { heapBytes: setAsideBytes + heldBytes, nativeBytes: 0 };
-    if (setAsideBytes > 0 && memoryShare(free, all) > WIDE_SHARE)
+    if (heldBytes >= COUNTED_HEAP_BYTES_MIN) this.#setAside(call, heldBytes);
+  }
+
+  #setAside(call: UnaryCall, bytes: number): void {
+    const { free, setAsideBytes } = this.#ledger;
+    const all = { heapBytes: setAsideBytes + bytes, nativeBytes: 0 };
+    if (setAsideBytes > 0 && memoryShare(free, all) > SET_ASIDE_SHARE)
       call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
-    else call.onFinished(ledger.setAside(heldBytes));
+    else call.onFinished(this.#ledger.setAside(bytes));
   }
 
   /** Returns the number of keys in the ranges, and the range with the most. */
