@@ -302,7 +302,7 @@ const REMOVALS: Record<string, Phase> = {
     async run(load) {
       const read: Request = (client) =>
         client.call(KvService.range, { ...under('mix'), limit: 500 });
-      await Promise.all([compact(load.clients[0]!, load.mix), burst(load, 2, read)]);
+      await Promise.all([compact(load.operator, load.mix), burst(load, 2, read)]);
     },
   },
 };
