@@ -120,7 +120,7 @@ export class MemoryLedger implements RequestRoom {
     return false;
   }
 
-  /** Reports whether the state may grow by this much without taking what clients and requests need. */
+  /** Reports whether the state may grow by this much and still leave room for smaller writes. */
   canKeep(bytes: number): boolean {
     const heldBytes = residentBytes(this.#ports.state()) + residentBytes(this.clients.footprint);
     const leftBytes = KEPT_SHARE * Math.max(0, this.#plan.state.totalBytes - heldBytes);

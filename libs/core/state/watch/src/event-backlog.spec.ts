@@ -86,7 +86,7 @@ describe('with a full backlog', () => {
     return { ...test, stalled, failures: () => stalled.map(({ failure }) => failure) };
   }
 
-  test('small events are delivered at once, and nobody is evicted for them', () => {
+  test('small events are delivered immediately and cause no eviction', () => {
     const { watch, put, tick, failures } = fill();
     const client = watch('k');
     put('k', KIB);
