@@ -29,7 +29,7 @@ import { findCycles } from './cycles.js';
 const ARCHITECTURE_PAGE = 'docs/internals/architecture.md';
 
 /** The libraries that pure packages may use: their results depend only on their arguments. */
-const DETERMINISTIC_LIBRARIES = ['@exodus/bytes'];
+const DETERMINISTIC_LIBRARIES = ['@exodus/bytes', '@noble/hashes'];
 
 /** The only file of the core that may import packages outside the core. */
 const ASSEMBLY_FILE = 'apps/node/src/features.ts';

@@ -145,6 +145,7 @@ export {
   PASSWORD_NOT_CHANGEABLE,
   SERVER_PROOF_REMEDY,
 } from './etcd-errors.js';
+export { isKeyLease, keyLeaseId } from './concurrency/key-lease.js';
 export { type LockQueueSource, LockQueues } from './concurrency/lock-queues.js';
 export { QueueEntry, QueueKeys, type RunRemoval } from './concurrency/queue-keys.js';
 export {
@@ -161,6 +162,14 @@ export {
   rangeOp,
 } from './concurrency/queue-requests.js';
 export { type Recipe, type RecipeCall, type RecipeStep, Recipes } from './concurrency/recipes.js';
+export {
+  type ReadRange,
+  SCANNED_KEYS_MAX,
+  TOO_MUCH_DATA_UNDER_LOCK,
+  isKnownWaiter,
+  isWaiter,
+  readWaiters,
+} from './concurrency/waiters.js';
 export type { TimingStamp } from './raft/timing.js';
 export { type PriorityTable, type Priority, priorityOf, writePriority } from './priorities.js';
 export {

@@ -12,6 +12,7 @@ import {
   type WatchResponse,
 } from '../generated/index.js';
 import { prefixRange } from './queue-requests.js';
+import { isWaiter } from './waiters.js';
 
 type Cancel = () => void;
 
@@ -56,7 +57,7 @@ export class LockQueues<Failure> {
   }
 
   /**
-   * Waits until no key under `prefix` has a lower create revision than `own`, at which a key under
+   * Waits until no waiter under `prefix` has a lower create revision than `own`, at which a key under
    * `prefix` must have been created. Such a key cannot reappear, so stale state is sufficient.
    */
   wait(prefix: ByteString, own: number, done: Waiter<Failure>['done']): Cancel {
@@ -109,10 +110,10 @@ export class LockQueues<Failure> {
     return this.#wake(queue, null);
   }
 
-  #update({ keys, order }: Queue<Failure>, kv: KeyValue, isDeleted: boolean): void {
+  #update({ prefix, keys, order }: Queue<Failure>, kv: KeyValue, isDeleted: boolean): void {
     const key = toByteString(kv.key);
     const item = keys.get(key) ?? { id: this.#nextId++, dueMs: 0, slot: -1 };
-    if (isDeleted) {
+    if (isDeleted || !isWaiter(prefix, kv)) {
       keys.delete(key);
       order.remove(item);
     } else {

@@ -37,6 +37,7 @@ import {
   rangeOf,
   rangeOp,
 } from './queue-requests.js';
+import { readWaiters } from './waiters.js';
 
 /** `revision` is that of the response's header. */
 export type RecipeStep<Response> = (response: Response, revision: number) => void;
@@ -57,7 +58,7 @@ export interface RecipeCall {
   deleteKey(key: Uint8Array, next: (revision: number) => void): void;
   /** Performs a linearizable read. */
   range(request: RangeRequest, next: RecipeStep<RangeResponse>): void;
-  /** Waits until no key under `prefix` is older than the caller's, which was created at `own`. After that,
+  /** Waits until no waiter under `prefix` is older than the caller's, which was created at `own`. After that,
    * the call no longer depends on the caller's token, which may have expired. */
   waitDeletes(prefix: ByteString, own: number, next: () => void): void;
   /** `body` is the response without its header. */
@@ -136,7 +137,8 @@ function enter(
       else if (round < CLAIMS_MAX) enter(call, entrance, next, round + 1);
       else call.fail(EtcdError.TOO_MANY_REQUESTS);
     };
-    call.range(predecessorOf(prefix, createRevision), ({ kvs }) => {
+    readWaiters(call.range.bind(call), predecessorOf(prefix, createRevision), (waiters) => {
+      const kvs = waiters ?? [];
       const stillWaits = kvs.map((older) => createdAt(older.key, older.createRevision));
       const compare = [modifiedAt(key, modRevision), ...stillWaits];
       const write = TxnRequest.create({ compare, success: [claim] });

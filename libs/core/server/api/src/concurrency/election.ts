@@ -6,10 +6,14 @@ import {
   LeaderRequest,
   LeaderResponse,
   RangeResponse,
+  type ReadRange,
+  TOO_MUCH_DATA_UNDER_LOCK,
   type WatchResponse,
   firstUnder,
+  isWaiter,
   prefixOf,
   prefixRange,
+  readWaiters,
 } from '@conclave/wire';
 import type { Cancel } from '@conclave/replica';
 import type { ApiContext } from '../context.js';
@@ -22,8 +26,9 @@ import { ServerStreamingCall } from '../call/streaming-call.js';
 export function leader(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { name } = LeaderRequest.decode(body);
   const recipe = new LocalRecipeCall(api, call);
-  recipe.range(firstUnder(prefixOf(name)), (response, revision) => {
-    const kv = response.kvs[0];
+  readWaiters(recipe.range.bind(recipe), firstUnder(prefixOf(name)), (waiters, revision) => {
+    if (waiters === null) return recipe.fail(TOO_MUCH_DATA_UNDER_LOCK);
+    const [kv] = waiters;
     if (kv === undefined) return call.fail('election-no-leader');
     call.reply(api.encodeResponse(revision, LeaderResponse.encode({ header: null, kv })));
   });
@@ -33,7 +38,7 @@ export function leader(api: ApiContext, call: UnaryCall, body: Uint8Array): void
  * Election/Observe: sends the current leader's key and value, and then every new value and leader.
  * It never ends by itself.
  *
- * The stream reads the current leader. If there is none, it watches the prefix for a put. Otherwise
+ * The stream reads the current leader. If there is none, it watches the prefix for a waiter. Otherwise
  * it watches the leader's key until that is deleted. Nothing is queued for a slow client: the watch
  * is closed, and later reopened after the last revision that was sent.
  */
@@ -67,21 +72,30 @@ export class ObserveCall extends ServerStreamingCall<LeaderRequest> {
       const request = firstUnder(this.#prefix);
       const refusal = error ?? this.api.access.checkKeys(this.call.headers, 'range', request);
       if (refusal !== null) return this.#failAsUnknown(refusal);
-      this.api.replica.machine.store.range(request, (result) => {
-        if (this.isEnded) return;
-        if (!result.ok) return this.#failAsUnknown(result.code);
-        const kv = RangeResponse.decode(result.body).kvs[0];
-        if (kv === undefined) this.#wait(result.revision);
-        else this.#send(kv, result.revision, () => this.#follow(kv.key, result.revision + 1));
+      readWaiters(this.#read, request, (waiters, revision) => {
+        if (waiters === null) return this.end(Status.UNKNOWN, TOO_MUCH_DATA_UNDER_LOCK);
+        const [kv] = waiters;
+        if (kv === undefined) this.#wait(revision);
+        else this.#send(kv, revision, () => this.#follow(kv.key, revision + 1));
       });
     });
     if (this.#cancel === null && !this.isEnded) this.#cancel = cancel;
   }
 
+  readonly #read: ReadRange = (request, next) => {
+    this.api.replica.machine.store.range(request, (result) => {
+      if (this.isEnded) return;
+      if (result.ok) next(RangeResponse.decode(result.body), result.revision);
+      else this.#failAsUnknown(result.code);
+    });
+  };
+
   #wait(revision: number): void {
     this.#watch(prefixRange(this.#prefix), revision, (response) => {
       // Deletes are irrelevant while there is no leader.
-      const put = response.events.find((event) => event.type === EventType.PUT);
+      const put = response.events.find(
+        ({ type, kv }) => type === EventType.PUT && kv !== null && isWaiter(this.#prefix, kv),
+      );
       const kv = put?.kv ?? null;
       if (kv === null) return true;
       this.#send(kv, kv.modRevision, () => this.#follow(kv.key, kv.modRevision + 1));
@@ -92,7 +106,7 @@ export class ObserveCall extends ServerStreamingCall<LeaderRequest> {
   #follow(key: Uint8Array, startRevision: number): void {
     this.#watch({ key, rangeEnd: EMPTY_BYTES }, startRevision, (response) => {
       for (const { type, kv } of response.events) {
-        if (type === EventType.DELETE) {
+        if (type === EventType.DELETE || (kv !== null && !isWaiter(this.#prefix, kv))) {
           this.#look();
           return false;
         }

@@ -12,6 +12,7 @@ const OBSERVE = '/v3electionpb.Election/Observe';
 const GRANT = '/etcdserverpb.Lease/LeaseGrant';
 const REVOKE = '/etcdserverpb.Lease/LeaseRevoke';
 const RANGE = '/etcdserverpb.KV/Range';
+const PUT = '/etcdserverpb.KV/Put';
 const TTL = '/etcdserverpb.Lease/LeaseTimeToLive';
 const b = encodeUtf8;
 
@@ -51,6 +52,19 @@ describe('Lock', () => {
     bench.ok(REVOKE, { ID: 3n });
     settle(bench);
     expect(lockKey(third)).toBe('lck/2');
+  });
+
+  test('waits only for its own queue, and not for a nested lock or for data', () => {
+    const bench = withLeases(1n, 2n, 3n);
+    bench.call(LOCK, { name: b('lck/nested'), lease: 1n });
+    bench.ok(PUT, { key: b('lck/progress') });
+    const [first, second] = [lock(bench, 2n), lock(bench, 3n)];
+    settle(bench);
+    expect(lockKey(first)).toBe('lck/2');
+    expect(second.ended).toBeNull();
+    bench.ok(UNLOCK, { key: b('lck/2') });
+    settle(bench);
+    expect(lockKey(second)).toBe('lck/3');
   });
 
   test('does not grant the lock when a waiter in the middle leaves', () => {
@@ -217,6 +231,20 @@ describe('Election', () => {
     call.events?.cancelled();
     settle(bench);
     expect(bench.replica.watches.streamCount).toBe(0);
+  });
+
+  test('Leader and Observe ignore a nested election and data', () => {
+    const bench = withLeases(1n, 2n);
+    const call = bench.open(OBSERVE);
+    bench.send(call, LeaderRequest.encode({ name: b('el') }));
+    bench.call(CAMPAIGN, { name: b('el/nested'), lease: 1n, value: b('nested') });
+    bench.ok(PUT, { key: b('el/data'), value: b('data') });
+    settle(bench);
+    expect(bench.call(LEADER, { name: b('el') }).ended?.message).toBe('election: no leader');
+    campaign(bench, 2n);
+    settle(bench);
+    expect(bench.ok(LEADER, { name: b('el') }).kv.value).toEqual(b('v2'));
+    expect(call.decoded(LeaderResponse).map(({ kv }) => kv?.value)).toEqual([b('v2')]);
   });
 
   test('Observe sends a slow client the values that it missed', () => {

@@ -5,6 +5,7 @@ import {
   putOp,
   rangeOp,
   firstUnder,
+  keyLeaseId,
 } from '@conclave/wire';
 import type { Bench } from '../../../../../core/server/api/src/testing/bench.js';
 import { SecuredBench } from '../../../../../core/server/api/src/testing/secured-bench.js';
@@ -41,11 +42,20 @@ test('finds locks by their leases and lists each queue in order', () => {
   // This key is named like a queue entry but is attached to another lease.
   grant(bench, 0xcn, 'data/a');
   const response: LocksResponse = bench.ok(LOCKS);
-  expect(queues(response)).toEqual(['jobs: of 11, of 10, of 10 (3)', 'leader: of 10 (1)']);
+  expect(queues(response)).toEqual(['jobs: of 11, of 10 (2)', 'leader: of 10 (1)']);
   expect(response).toMatchObject({ lockCount: 2, leaseCount: 3, hidesSome: false });
   expect(response.locks[0]?.places[0]).toMatchObject({ lease: 0xbn, grantedTtl: 60, ttl: 60 });
   expect(queues(bench.ok(LOCKS, { find: b('ead') }))).toEqual(['leader: of 10 (1)']);
-  expect(queues(bench.ok(LOCKS, { limit: 1 }))).toEqual(['jobs: of 11, of 10, of 10 (3)']);
+  expect(queues(bench.ok(LOCKS, { limit: 1 }))).toEqual(['jobs: of 11, of 10 (2)']);
+});
+
+test('finds the locks of the HTTP API, and keeps nested names apart', () => {
+  const bench = new SecuredBench();
+  const [nested, outer] = [keyLeaseId(b('a/b/'), '1'), keyLeaseId(b('a/'), '2')];
+  grant(bench, nested, 'a/b/first-acquisition-of-b');
+  grant(bench, keyLeaseId(b('a/progress'), '3'), 'a/progress');
+  grant(bench, outer, 'a/first-acquisition-of-a');
+  expect(queues(bench.ok(LOCKS))).toEqual([`a: of ${outer} (1)`, `a/b: of ${nested} (1)`]);
 });
 
 test('the number of holders comes from the transaction that joins the queue', () => {
@@ -68,9 +78,10 @@ test('the number of holders comes from the transaction that joins the queue', ()
   ]);
 });
 
-test('lists a key without a lease in a queue, because it blocks the queue forever', () => {
+test('lists a waiter that has lost its lease, because it blocks the queue forever, and omits data', () => {
   const bench = new SecuredBench();
-  bench.ok('/etcdserverpb.KV/Put', { key: b('jobs/readme') });
+  for (const key of ['jobs/config', 'jobs/694d8c1f2b3a4e05'])
+    bench.ok('/etcdserverpb.KV/Put', { key: b(key) });
   grant(bench, 0xan, 'jobs/a');
   const { locks }: LocksResponse = bench.ok(LOCKS);
   expect(locks[0]?.places.map(({ lease }) => lease)).toEqual([0n, 0xan]);

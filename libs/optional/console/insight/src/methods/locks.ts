@@ -18,7 +18,9 @@ import {
   LocksResponse,
   RangeRequest,
   RangeResponse,
+  type ReadRange,
   firstUnder,
+  readWaiters,
 } from '@conclave/wire';
 import { type ApiContext, type UnaryCall, serveAtLessor } from '@conclave/api';
 import type { InsightContext } from '../insight-context.js';
@@ -118,9 +120,8 @@ const VALUE_BYTES_MAX = 1_000;
 const NAMES_MAX = 100_000;
 
 /**
- * Insight.Locks: lists locks, semaphores and elections. etcd's clients implement all three with
- * keys named `name/<lease ID in hex>` that are attached to that lease, so scanning the leases finds
- * every queue without scanning the keys.
+ * Insight.Locks: lists locks, semaphores and elections. All three consist of keys with a lease,
+ * so scanning the leases finds every queue without scanning the keys.
  */
 export function locks(
   api: ApiContext,
@@ -152,8 +153,8 @@ export function locks(
     walkLeases(api, call, visit, () => {
       response.lockCount = waiting.size;
       sortSliced([...waiting], longestFirst, api.ports.scheduler, (queues) => {
-        const names = queues.slice(0, limit).map(([name]) => name);
-        readQueues(api, insight, call, names.sort(), response);
+        const shown = queues.slice(0, limit).sort(([a], [b]) => (a < b ? -1 : 1));
+        readQueues(api, insight, call, shown, response);
       });
     });
   });
@@ -174,20 +175,26 @@ function readQueues(
   api: ApiContext,
   insight: InsightContext,
   call: UnaryCall,
-  names: readonly ByteString[],
+  queues: readonly Waiting[],
   response: LocksResponse,
 ): void {
-  const [name, ...rest] = names;
-  if (name === undefined) return api.reply(call, LocksResponse.encode(response));
-  api.replica.machine.store.range(queueRange(name), (result) => {
-    if (call.isFinished) return;
-    if (!result.ok) return call.fail(result.code);
-    const { kvs, count } = RangeResponse.decode(result.body);
-    // The queue may have emptied since the leases were scanned.
-    if (kvs.length > 0) {
+  const [first, ...rest] = queues;
+  if (first === undefined) return api.reply(call, LocksResponse.encode(response));
+  const [name, count] = first;
+  const read: ReadRange = (request, next) => {
+    api.replica.machine.store.range(request, (result) => {
+      if (call.isFinished) return;
+      if (result.ok) next(RangeResponse.decode(result.body), result.revision);
+      else call.fail(result.code);
+    });
+  };
+  readWaiters(read, queueRange(name), (kvs) => {
+    // The queue may have changed since the leases were scanned.
+    if (kvs !== null && kvs.length > 0) {
+      const placeCount = kvs.length < ENTRIES_MAX ? kvs.length : Math.max(ENTRIES_MAX, count);
       const places = kvs.map((kv) => queueEntry(api, kv));
       const maxHolders = insight.revisionMetadata.lockCapacities.get(name);
-      const queue = { name: fromByteString(name), places, placeCount: count, maxHolders };
+      const queue = { name: fromByteString(name), places, placeCount, maxHolders };
       response.locks.push(LockQueue.create(queue));
     }
     yieldToBackground(api.ports.scheduler, () => readQueues(api, insight, call, rest, response));

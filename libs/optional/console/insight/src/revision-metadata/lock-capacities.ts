@@ -6,18 +6,16 @@
  * with the number of holders as the limit. This table is in memory and is not replicated state.
  */
 import { type ByteString, toByteString } from '@conclave/base';
-import { SortTarget, type TxnRequest } from '@conclave/wire';
+import { SortTarget, type TxnRequest, isKnownWaiter } from '@conclave/wire';
 
 export const LOCK_NAMES_MAX = 4_096;
 const KEY_BYTES_MAX = 512;
-/** A slash and a lease ID in hex. */
-const SUFFIX_LENGTH_MAX = 17;
 
-/** Returns the name of the lock if `key` is `name/<lease in hex>`, and null otherwise. */
+/** Returns the name of the lock if `key` is recognizably in its queue, and null otherwise. */
 export function lockNameOf(key: ByteString, lease: bigint): ByteString | null {
   const slash = key.lastIndexOf('/');
-  if (slash < 1 || key.length - slash > SUFFIX_LENGTH_MAX) return null;
-  return key.slice(slash + 1) === lease.toString(16) ? key.slice(0, slash) : null;
+  const isQueued = slash > 0 && isKnownWaiter(key.slice(0, slash + 1), key.slice(slash + 1), lease);
+  return isQueued ? key.slice(0, slash) : null;
 }
 
 export class LockCapacities {
