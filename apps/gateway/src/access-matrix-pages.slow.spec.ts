@@ -18,7 +18,13 @@ import {
   type Request,
 } from '../../../libs/optional/http-api/src/testing/contract/http-connection.js';
 import { JSON_ROUTES } from './testing/client-port.js';
-import { HTTP_ROUTES, PUBLIC_PATHS, conditionsOf, pathsInSource } from './testing/http-routes.js';
+import {
+  HTTP_ROUTES,
+  PUBLIC_PATHS,
+  bodyOf,
+  conditionsOf,
+  pathsInSource,
+} from './testing/http-routes.js';
 
 const LISTED = 'https://app.example';
 const TRUSTED_PAGES = [
@@ -44,6 +50,7 @@ const REQUESTS: Request[] = [
     method,
     path,
     headers: conditionsOf(method, path)[0] ?? {},
+    ...(bodyOf(path) && { body: bodyOf(path) }),
   })),
   ...[...JSON_PATHS, '/v3beta/kv/put'].map((path) => ({ method: 'POST', path, body: '{}' })),
 ];

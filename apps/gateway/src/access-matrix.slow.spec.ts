@@ -14,7 +14,7 @@ import { ApiCluster, startCall } from '../../../libs/core/server/api/src/testing
 import { KEY, sampleRequest } from '../../../libs/core/server/api/src/testing/sample-requests.js';
 import type { MiniMember } from '../../../libs/core/server/replica/src/testing/mini-cluster.js';
 import { ClientPort, JSON_ROUTES, PROTOCOLS, SERVED } from './testing/client-port.js';
-import { HTTP_ROUTES, conditionsOf } from './testing/http-routes.js';
+import { HTTP_ROUTES, bodyOf, conditionsOf } from './testing/http-routes.js';
 import { type Callers, MEMBER_STATES, type Stage } from './testing/member-states.js';
 import { MemoryLinks } from './testing/memory-links.js';
 
@@ -56,7 +56,7 @@ function startCalls(calls: Calls, path: string, port: ClientPort, callers: Calle
       const headers = token === undefined ? {} : { authorization: token };
       for (const condition of conditionsOf(method, route)) {
         const name = `${method} ${route} ${JSON.stringify(condition)}, ${caller} at the ${path}`;
-        calls.set(name, port.http(method, route, { ...headers, ...condition }));
+        calls.set(name, port.http(method, route, { ...headers, ...condition }, bodyOf(route)));
       }
     }
   }

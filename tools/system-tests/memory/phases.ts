@@ -139,6 +139,14 @@ const WRITES: Record<string, Phase> = {
   'txns-json': bursts(1, (client, i, { random }) =>
     client.http('POST', '/v3/kv/txn', toJson(wideTxn(i, random))),
   ),
+  'txns-http': bursts(1, (client, i) => {
+    const keys = times(TXN_PUTS, (j) => `txn/${i % 4}/${j}`);
+    const txn = {
+      if: keys.map((key) => ({ key: `${key}.absent`, revision: null })),
+      put: keys.map((key, j) => ({ key, valueBase64: base64(slice(j * 11 * KIB, 11 * KIB)) })),
+    };
+    return client.http('POST', '/api/txn', JSON.stringify(txn));
+  }),
   'txns-websocket': bursts(1, (client, i, { random }) =>
     client.websocket(KvService.txn, wideTxn(i, random)),
   ),

@@ -58,7 +58,7 @@ sampledEach<string>(test, ['member'], ['gateway'])(
       timeoutMs: TIMEOUT_MS,
     });
     if (result.code !== 0) throw new Error(result.stdout + result.stderr);
-    expect(result.stdout).toMatch(/Tested: 19\b/);
+    expect(result.stdout).toMatch(/Tested: 20\b/);
   },
   TIMEOUT_MS,
 );

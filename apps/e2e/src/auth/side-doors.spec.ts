@@ -11,6 +11,7 @@ import { openRawLink } from '../../../../libs/core/transport/peer-links/src/test
 import {
   HTTP_ROUTES,
   PUBLIC_PATHS,
+  bodyOf,
   conditionsOf,
   pathsInSource,
 } from '../../../gateway/src/testing/http-routes.js';
@@ -70,6 +71,7 @@ const ROUTES: readonly Route[] = [
   ...HTTP_ROUTES.map(([method, path, permission]): Route => ({
     method,
     path,
+    ...(bodyOf(path) && { body: bodyOf(path) }),
     serves: permission === 'user' ? 'users' : 'none',
   })),
   { method: 'POST', path: '/v3beta/kv/range', body: FIELDS, serves: 'none' },

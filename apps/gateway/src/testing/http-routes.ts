@@ -16,6 +16,8 @@ const PLAIN_ROUTES = [
   ['PUT', `/api/keys/${SECRET}?ttl=60`],
   ['DELETE', `/api/keys/${SECRET}`],
   ['DELETE', `/api/keys/${SECRET}?lock=${SECRET}@2`],
+  ['POST', '/api/txn'],
+  ['POST', `/api/txn?lock=${SECRET}@2`],
   ['POST', `/api/renew/${SECRET}`],
   ['GET', `/api/locks/${SECRET}`],
   ['PUT', `/api/locks/${SECRET}?id=${LOCK_ID}&wait=1`],
@@ -28,9 +30,15 @@ const PLAIN_ROUTES = [
   ['GET', `/api/events?key=${SECRET}&after=2-2-0`],
 ] as const;
 
+export function bodyOf(route: string): string | undefined {
+  if (!route.startsWith('/api/txn')) return undefined;
+  return JSON.stringify({ if: [{ key: SECRET, revision: 2 }], delete: [{ key: SECRET }] });
+}
+
 /** A condition turns a write into a transaction, and a renewal requires one. */
 export function conditionsOf(method: string, route: string): Record<string, string>[] {
-  if (!route.startsWith('/api/') || method === 'GET' || method === 'HEAD') return [{}];
+  if (!route.startsWith('/api/') || bodyOf(route) || method === 'GET' || method === 'HEAD')
+    return [{}];
   return method === 'POST' ? [{ 'if-match': '2' }] : [{}, { 'if-match': '2' }];
 }
 

@@ -160,6 +160,7 @@ export const ROUTE_CREATIONS: Rows = {
   'GET /api/events': PLAIN_READ,
   'PUT /api/keys': [...PUT, RETAINED_LEASES, LOGINS],
   'DELETE /api/keys': [...DELETE, LOGINS],
+  'POST /api/txn': [...PUT, LOGINS],
   'GET /api/locks': PLAIN_READ,
   'PUT /api/locks': [...PUT, ...PLAIN_READ, RETAINED_LEASES],
   'POST /api/locks': [LOGINS],

@@ -27,9 +27,11 @@ test.each(SEEDS)(
     expect([...seen]).toEqual(
       expect.arrayContaining([
         '423',
-        'app/queue as queue',
-        'app/mixed as queue',
-        'app/mixed as key',
+        'app/queue',
+        'app/queue/nested',
+        'app/queue/key',
+        'transfer 204',
+        'transfer 412',
       ]),
     );
   },

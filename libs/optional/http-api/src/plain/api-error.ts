@@ -40,14 +40,17 @@ export type ErrorCode = keyof typeof ERROR_STATUS;
 
 export class ApiError extends Error {
   readonly code: ErrorCode;
+  /** The indexes of a transaction's conditions that have failed. */
+  readonly failed: readonly number[] | undefined;
 
-  constructor(code: ErrorCode, message: string) {
+  constructor(code: ErrorCode, message: string, failed?: readonly number[]) {
     // The stack is not used, and capturing it is a large part of a rejection.
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
     super(message);
     Error.stackTraceLimit = stackTraceLimit;
     this.code = code;
+    this.failed = failed;
   }
 
   /** The time for a new write ID, if this error rejects the time of one. */
@@ -56,7 +59,8 @@ export class ApiError extends Error {
   }
 
   get json(): string {
-    return jsonText({ code: this.code, message: this.message, writeIdTime: this.writeIdTime });
+    const { code, message, failed, writeIdTime } = this;
+    return jsonText({ code, message, failed, writeIdTime });
   }
 }
 

@@ -15,31 +15,37 @@ export interface Guard {
   readonly compare: Compare[];
   /** The branch that leads to the write. */
   readonly branch: 'success' | 'failure';
-  readonly error: () => ApiError;
+  /** The other branch, whose results `error` receives. */
+  readonly otherwise?: RequestOp[];
+  readonly error: (results: ResponseOp[]) => ApiError;
+}
+
+export function txnOp(fields: Partial<TxnRequest>): RequestOp {
+  return { request: { $case: 'requestTxn', requestTxn: TxnRequest.create(fields) } };
+}
+
+/** Reports whether the comparisons of a `txnOp` were true. */
+export function hasSucceeded(result: ResponseOp | undefined): boolean {
+  return result?.response?.$case === 'responseTxn' && result.response.responseTxn.succeeded;
 }
 
 /** `guards` must not be empty. */
-export function guardedTxn(guards: readonly Guard[], write: RequestOp): TxnRequest {
-  const [{ compare, branch }, ...inner] = guards as [Guard, ...Guard[]];
-  const operation: RequestOp =
-    inner.length === 0
-      ? write
-      : { request: { $case: 'requestTxn', requestTxn: guardedTxn(inner, write) } };
-  return TxnRequest.create({ compare, [branch]: [operation] });
+export function guardedTxn(guards: readonly Guard[], writes: RequestOp[]): TxnRequest {
+  const [{ compare, branch, otherwise = [] }, ...inner] = guards as [Guard, ...Guard[]];
+  const next = inner.length === 0 ? writes : [txnOp(guardedTxn(inner, writes))];
+  const [success, failure] = branch === 'success' ? [next, otherwise] : [otherwise, next];
+  return TxnRequest.create({ compare, success, failure });
 }
 
-/** Returns the response of the write, or throws the error of the first guard that has failed. */
-export function guardedResult(
-  guards: readonly Guard[],
-  responseTxn: TxnResponse,
-): ResponseOp['response'] {
-  let result: ResponseOp['response'] = { $case: 'responseTxn', responseTxn };
+/** Returns the responses of the writes, or throws the error of the first guard that has failed. */
+export function guardedResults(guards: readonly Guard[], responseTxn: TxnResponse): ResponseOp[] {
+  let results: ResponseOp[] = [{ response: { $case: 'responseTxn', responseTxn } }];
   for (const { branch, error } of guards) {
+    const result = results[0]?.response;
     if (result?.$case !== 'responseTxn')
       throw new ApiError('internal', 'the response of the member lacks a nested transaction');
-    const { succeeded, responses }: TxnResponse = result.responseTxn;
-    if (succeeded !== (branch === 'success')) throw error();
-    result = responses[0]?.response ?? null;
+    results = result.responseTxn.responses;
+    if (result.responseTxn.succeeded !== (branch === 'success')) throw error(results);
   }
-  return result;
+  return results;
 }

@@ -1,47 +1,53 @@
 /**
  * The leases of keys with a TTL: their IDs, and their removal once no key uses them.
  *
- * An ID contains a checksum of its key. That distinguishes it from the lease of an etcd client, which
- * must survive without keys. If a cleanup fails or its server stops, the empty lease expires by itself.
+ * An ID contains a checksum of its key (`keyLeaseId`). That distinguishes it from the lease of an etcd client,
+ * which must survive without keys. If a cleanup fails or its server stops, the empty lease expires by itself.
  */
-import { createHash } from 'node:crypto';
-import { type KeyValue, KvService, LeaseService } from '@conclave/wire';
+import {
+  KvService,
+  LeaseService,
+  RangeRequest,
+  type RangeResponse,
+  isKeyLease,
+  keyLeaseId,
+  rangeOf,
+  rangeOp,
+} from '@conclave/wire';
 import { type ApiCaller, UNCANCELABLE } from './api-caller.js';
 import { ApiError, hasCode, isTemporary } from './api-error.js';
-import type { PlainLimits } from './plain-limits.js';
+import { CLEANED_KEYS_MAX, type PlainLimits } from './plain-limits.js';
 
 const ATTEMPTS_MAX = 4;
 
-function hashOf(text: string, key: Uint8Array): bigint {
-  const digest = createHash('sha256').update(text).update(key).digest();
-  return BigInt.asUintN(63, digest.readBigUInt64BE()) || 1n;
-}
-
-/** Replaces the lower 32 bits of an ID. */
-function withChecksum(id: bigint, key: Uint8Array): bigint {
-  return ((id >> 32n) << 32n) | BigInt.asUintN(32, hashOf(`${id >> 32n} `, key));
-}
+export type KeyRange = Pick<RangeRequest, 'key' | 'rangeEnd'>;
 
 /** All attempts of a write must send the same request, so their lease is derived from its ID. */
 export function leaseIdOf(key: Uint8Array, ttl: number, writeId: string | null): bigint {
   const source = writeId ?? crypto.getRandomValues(new Uint32Array(2)).join();
-  return withChecksum(hashOf(`${source.toLowerCase()} ${ttl} `, key), key);
+  return keyLeaseId(key, `${source.toLowerCase()} ${ttl} `);
 }
 
-/** Reports whether this API has granted the key's lease for it. */
-export function isKeyLease({ key, lease }: Pick<KeyValue, 'key' | 'lease'>): boolean {
-  return lease !== 0n && lease === withChecksum(lease, key);
-}
-
-/** Returns the lease of a key if this API has granted it. Revision 0 is the current one. */
-export async function readKeyLease(
+/** Returns the leases that this API has granted for the keys. Revision 0 is the current one. */
+export async function readKeyLeases(
   caller: ApiCaller,
-  key: Uint8Array,
+  ranges: readonly KeyRange[],
   revision = 0,
-): Promise<bigint | null> {
-  const range = { key, revision, serializable: revision > 0, keysOnly: true };
-  const lease = (await caller.readAsServer(KvService.range, range)).kvs[0]?.lease ?? 0n;
-  return isKeyLease({ key, lease }) ? lease : null;
+): Promise<bigint[]> {
+  const options = { revision, serializable: revision > 0, keysOnly: true };
+  const prefixes = ranges.filter(({ rangeEnd }) => rangeEnd.length > 0).length;
+  const limit = prefixes && Math.ceil(CLEANED_KEYS_MAX / prefixes);
+  const reads = ranges.map((range) => RangeRequest.create({ ...range, ...options, limit }));
+  const kvs = (await readAll(caller, reads)).flatMap((response) => response.kvs);
+  return kvs.filter(isKeyLease).map(({ lease }) => lease);
+}
+
+/** A single range is cheaper than a transaction. */
+async function readAll(caller: ApiCaller, reads: RangeRequest[]): Promise<RangeResponse[]> {
+  const [only, ...others] = reads;
+  if (only && others.length === 0) return [await caller.readAsServer(KvService.range, only)];
+  const response = await caller.readAsServer(KvService.txn, { success: reads.map(rangeOp) });
+  return reads.map((_read, i) => rangeOf(response, i));
 }
 
 type Cleanup = () => Promise<void>;
@@ -56,11 +62,16 @@ export class KeyLeases {
     this.#limits = limits;
   }
 
-  /** Removes the lease that `key` had before the write at `revision`. */
-  releasePrevious(caller: ApiCaller, key: Uint8Array, revision: number): Promise<void> {
-    return this.#run(revision, async () => {
-      const lease = await readKeyLease(caller, key, revision - 1);
-      if (lease !== null) await revokeIfEmpty(caller, lease);
+  /** Removes the leases that the keys had before the write at `revision`. */
+  async releasePrevious(
+    caller: ApiCaller,
+    keys: readonly KeyRange[],
+    revision: number,
+  ): Promise<void> {
+    if (keys.length === 0) return;
+    await this.#run(revision, async () => {
+      for (const lease of await readKeyLeases(caller, keys, revision - 1))
+        await revokeIfEmpty(caller, lease);
     });
   }
 

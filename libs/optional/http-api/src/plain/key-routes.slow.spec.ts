@@ -22,10 +22,6 @@ describe.each(SERVERS)('on a %s', (server) => {
 
   const list = async (query: string): Promise<ListPage> =>
     JSON.parse((await bench.send(`GET /api/list?${query}`)).text) as ListPage;
-  const newWriteId = (): Record<string, string> => {
-    const nowMs = bench.cluster.currentLeader.running.clock.wallMs();
-    return { 'write-id': formatSessionUuid(nowMs, randomBytes(10).toString('hex')) };
-  };
 
   test('a value is stored as it is, and is never rendered or cached', async () => {
     const value = Buffer.concat([Buffer.from('<script>'), randomBytes(300_000)]);
@@ -212,11 +208,11 @@ describe.each(SERVERS)('on a %s', (server) => {
     await bench.send('PUT /api/keys?key=/l%FF&ttl=600', CREATE);
     const target = '/api/keys/k?lock=/l%FF@2';
     const writes = [
-      [`DELETE ${target}`, newWriteId(), '404 key-not-found'],
-      [`PUT ${target}`, { ...CREATE, ...newWriteId() }, '201'],
-      [`PUT ${target}&ttl=600`, { ...CREATE, ...newWriteId() }, '412 precondition-failed'],
-      [`DELETE ${target}`, { 'if-match': '1, 3', ...newWriteId() }, '204'],
-      [`PUT ${target}&ttl=600`, newWriteId(), '204'],
+      [`DELETE ${target}`, bench.newWriteId(), '404 key-not-found'],
+      [`PUT ${target}`, { ...CREATE, ...bench.newWriteId() }, '201'],
+      [`PUT ${target}&ttl=600`, { ...CREATE, ...bench.newWriteId() }, '412 precondition-failed'],
+      [`DELETE ${target}`, { 'if-match': '1, 3', ...bench.newWriteId() }, '204'],
+      [`PUT ${target}&ttl=600`, bench.newWriteId(), '204'],
     ] as const;
     const expectFirstResults = async (): Promise<void> => {
       for (const [line, headers, expected] of writes)
@@ -231,7 +227,7 @@ describe.each(SERVERS)('on a %s', (server) => {
       bench.compact();
       await expectFirstResults();
       for (const line of new Set(writes.map(([one]) => one))) {
-        for (const headers of [{}, CREATE, newWriteId()])
+        for (const headers of [{}, CREATE, bench.newWriteId()])
           expect([line, await bench.outcome(line, headers)]).toEqual([line, '409 lock-lost']);
       }
       expect([bench.machine.store.revision, bench.machine.leases.size]).toEqual([revision, 1]);
@@ -253,7 +249,7 @@ describe.each(SERVERS)('on a %s', (server) => {
   });
 
   test('all attempts with one Write-Id return the first result', async () => {
-    const [lock, loser, release] = [newWriteId(), newWriteId(), newWriteId()];
+    const [lock, loser, release] = [bench.newWriteId(), bench.newWriteId(), bench.newWriteId()];
     for (let attempt = 0; attempt < 2; attempt++) {
       const { status, headers } = await bench.send('PUT /api/keys/l?ttl=600', {
         ...CREATE,
@@ -273,7 +269,7 @@ describe.each(SERVERS)('on a %s', (server) => {
   });
 
   test('a put whose lease has expired asks for a new ID', async () => {
-    const late = newWriteId();
+    const late = bench.newWriteId();
     const key = encodeUtf8('k');
     const attempt = (headers: Record<string, string>, lease: bigint): Promise<string> =>
       bench.outcome('POST /v3/kv/put', headers, `{"key":"${btoa('k')}","lease":"${lease}"}`);

@@ -1,135 +1,114 @@
-/** The reads and writes of one request on the keys of a lock, with the permissions of its client. */
-import { equalBytes } from '@conclave/base';
+/**
+ * The reads and writes of one request on the queue of a lock, with the permissions of its client (ADR 45).
+ *
+ * A *ticket* is the key `NAME/ID` of this API, and the waiter with the lowest create revision holds the lock.
+ * Each ticket has a lease of its own, which is never granted again.
+ */
+import { type ByteString, fromByteString } from '@conclave/base';
 import {
-  type Compare,
   CompareResult,
   EtcdError,
   type KeyValue,
   KvService,
   LeaseService,
-  RangeRequest,
-  type RequestOp,
-  SortTarget,
-  TxnRequest,
+  type RangeRequest,
+  TOO_MUCH_DATA_UNDER_LOCK,
   createdAt,
-  deleteOp,
   firstUnder,
+  isKeyLease,
   predecessorOf,
+  prefixOf,
   prefixRange,
   putOp,
-  rangeOf,
-  rangeOp,
+  readWaiters,
 } from '@conclave/wire';
 import { UNCANCELABLE } from './api-caller.js';
 import { ApiError, hasCode, hasMessage } from './api-error.js';
 import type { ApiRequest } from './api-request.js';
-import { positionOf } from './key-selection.js';
-import { LockKeys, type LockState } from './lock-keys.js';
+import { hasSucceeded, txnOp } from './guarded-write.js';
+import { leaseIdOf } from './key-leases.js';
+import { KeySelection, type Position, positionOf } from './key-selection.js';
 
-/** The keys that a request examines if data is stored under the name of the lock. */
-const SCANNED_KEYS_MAX = 10_000;
+/** The result of a search in the queue. */
+interface Found {
+  readonly waiter: KeyValue | undefined;
+  readonly position: Position;
+}
 
 /** The result of a successful acquisition or renewal. */
 export interface Grant {
   readonly key: Uint8Array;
   readonly token: number;
-  readonly markerRevision: number;
   /** The seconds for which the lock is held, from the arrival of the request. */
   readonly ttl: number;
 }
 
+interface Applicant {
+  readonly id: string;
+  readonly value: Uint8Array;
+  readonly ttl: number;
+}
+
+type ReadOptions = Partial<typeof UNCANCELABLE>;
+
 export class LockQueue {
-  readonly keys: LockKeys;
+  readonly selection: KeySelection;
+  readonly #prefix: ByteString;
   readonly #request: ApiRequest;
 
   constructor(request: ApiRequest) {
     this.#request = request;
-    this.keys = new LockKeys(request.key);
+    this.#prefix = prefixOf(KeySelection.ofKey(request.key).key);
+    this.selection = KeySelection.ofPrefix(this.#prefix);
   }
 
-  /** Reads no values. It includes the ticket of `id`, unless that is null. */
-  async read(id: string | null): Promise<LockState> {
-    const { keys } = this;
-    const single = [keys.marker.key, ...(id === null ? [] : [keys.ticketOf(id)])];
-    // Legacy waiters order themselves by their last write. In any other order, one of them and a ticket
-    // could wait for each other.
-    const firstWaiter = { ...firstUnder(keys.legacyPrefix), sortTarget: SortTarget.MOD };
-    const oldest = [firstUnder(keys.prefix), firstWaiter];
-    const ranges = [...oldest, ...single.map((key) => RangeRequest.create({ key }))];
-    const success = ranges.map((range) => rangeOp({ ...range, keysOnly: true }));
-    const response = await this.#request.caller.call(KvService.txn, { success });
-    const [found, waiter, marker, ticket] = ranges.map((_range, i) => rangeOf(response, i).kvs[0]);
-    const legacyWaiter = keys.isOwn(waiter) ? undefined : waiter;
-    const position = positionOf(response);
-    const first = await this.#nearestTicket(found, {
-      ...firstUnder(keys.prefix),
-      revision: position.revision,
-    });
-    return { position, first, legacyWaiter, marker, ticket };
+  /** Returns the ticket of `id`, if this API has created it. */
+  async ticket(id: string, options: ReadOptions = {}): Promise<KeyValue | undefined> {
+    const range = { key: this.#keyOf(id), keysOnly: true };
+    const { kvs } = await this.#request.caller.call(KvService.range, range, options);
+    return kvs.find(({ lease }) => isKeyLease({ key: this.selection.key, lease }));
   }
 
-  /** Unlike a transaction, a get is exempt from the overload control if its request is. */
+  /** Finds the holder, whichever kind of client that is, without its value. */
+  holder(): Promise<Found> {
+    return this.#find({ ...firstUnder(this.#prefix), keysOnly: true }, {});
+  }
+
   async get(key: Uint8Array): Promise<KeyValue | undefined> {
-    return (await this.#request.caller.call(KvService.range, { key }, UNCANCELABLE)).kvs[0];
+    return (await this.#request.caller.call(KvService.range, { key })).kvs[0];
   }
 
-  /** Returns the key that `ticket` waits for, or undefined if it can create the marker. */
-  async obstacle(state: LockState, ticket: KeyValue): Promise<KeyValue | undefined> {
-    const { first, marker, legacyWaiter } = state;
-    if (first === undefined || equalBytes(first.key, ticket.key)) {
-      // A legacy waiter needs several requests for the marker, and would lose every race for it.
-      const isOlder = (legacyWaiter?.modRevision ?? Infinity) < ticket.createRevision;
-      return marker ?? (isOlder ? legacyWaiter : undefined);
-    }
-    const range = predecessorOf(this.keys.prefix, ticket.createRevision);
-    const [found] = (await this.#request.caller.call(KvService.range, range)).kvs;
-    // If all older tickets are gone by now, a wait for the first one ends at once.
-    return (await this.#nearestTicket(found, range)) ?? first;
+  /** Finds the waiter before `ticket`. If there is none, and the ticket still exists, it holds the lock. */
+  predecessor(ticket: KeyValue, options: ReadOptions = {}): Promise<Found> {
+    return this.#find(predecessorOf(this.#prefix, ticket.createRevision), options);
   }
 
   /**
-   * Creates the ticket, unless another attempt has, and the marker too if the lock is still as free as in
-   * `state`. With `onlyIfFree`, it creates both or none. Returns the grant if that has acquired the lock.
+   * Creates the ticket, unless another attempt has. Returns the grant if the lock was free in `seen`, and no
+   * key has been created under its name since. With `onlyIfFree`, it creates nothing otherwise.
    */
   async enter(
-    state: LockState,
-    {
-      id,
-      value,
-      ttl,
-      onlyIfFree,
-    }: { id: string; value: Uint8Array; ttl: number; onlyIfFree: boolean },
+    seen: Found,
+    { id, value, ttl }: Applicant,
+    onlyIfFree: boolean,
   ): Promise<Grant | null> {
     const { caller, leases } = this.#request;
-    const { keys } = this;
-    const key = keys.ticketOf(id);
-    const ID = keys.newLease(ttl);
-    // If the lock was not free, no create revision passes these comparisons.
-    const below = createdAt(key, keys.isFree(state) ? state.position.revision + 1 : 0);
-    const haveNoNewKey = [keys.prefix, keys.legacyPrefix].map((prefix): Compare => ({
-      ...below,
-      ...prefixRange(prefix),
+    const key = this.#keyOf(id);
+    const ID = leaseIdOf(this.selection.key, ttl, null);
+    // If the lock was not free, no create revision passes this comparison.
+    const isStillFree = {
+      ...createdAt(key, seen.waiter === undefined ? seen.position.revision + 1 : 0),
+      ...prefixRange(this.#prefix),
       result: CompareResult.LESS,
-    }));
-    const compare = [...haveNoNewKey, createdAt(keys.marker.key, 0)];
-    const enqueue = putOp(key, value, ID);
-    const requestTxn = TxnRequest.create({
-      compare: [createdAt(key, 0)],
-      success: [enqueue, putOp(keys.legacyKeyOf(key), value, ID)],
-    });
-    const failure: RequestOp[] = onlyIfFree
-      ? []
-      : [{ request: { $case: 'requestTxn', requestTxn } }];
-    const success = [enqueue, putOp(keys.marker.key, value, ID)];
+    };
+    const compare = [onlyIfFree ? isStillFree : createdAt(key, 0)];
     try {
       const { TTL } = await caller.call(LeaseService.leaseGrant, { ID, TTL: ttl });
-      const response = await caller.call(KvService.txn, { compare, success, failure });
-      const { revision } = positionOf(response);
-      if (response.succeeded) return { key, token: revision, markerRevision: revision, ttl: TTL };
-      const inner = response.responses[0]?.response;
-      const isQueued = inner?.$case === 'responseTxn' && inner.responseTxn.succeeded;
-      if (!isQueued) await leases.release(caller, ID, null);
-      return null;
+      const success = [txnOp({ compare: [isStillFree] }), putOp(key, value, ID)];
+      const response = await caller.call(KvService.txn, { compare, success });
+      if (!response.succeeded) await leases.release(caller, ID, null);
+      const isHeld = hasSucceeded(response.responses[0]);
+      return isHeld ? { key, token: positionOf(response).revision, ttl: TTL } : null;
     } catch (error) {
       // The transaction may still be applied.
       if (hasCode(error, 'unavailable') || hasCode(error, 'internal'))
@@ -140,27 +119,6 @@ export class LockQueue {
     }
   }
 
-  /** Creates the marker for the first ticket. Returns its revision, or null if another client was faster. */
-  async mark({ key, lease, createRevision }: KeyValue): Promise<number | null> {
-    const value = (await this.get(key))?.value;
-    if (value === undefined) return null;
-    const marker = this.keys.marker.key;
-    const compare = [createdAt(key, createRevision), createdAt(marker, 0)];
-    const success = [putOp(marker, value, lease), deleteOp(this.keys.legacyKeyOf(key))];
-    const response = await this.#request.caller.call(KvService.txn, { compare, success });
-    return response.succeeded ? positionOf(response).revision : null;
-  }
-
-  /** Removes the marker of a ticket that an operator has deleted. Reports whether there was one. */
-  async removeOrphan({ first, marker }: LockState): Promise<boolean> {
-    if (!this.keys.isOwn(marker) || first?.lease === marker.lease) return false;
-    const request = { ID: marker.lease, keys: true };
-    const { keys } = await this.#request.caller.readAsServer(LeaseService.leaseTimeToLive, request);
-    if (keys.length !== 1) return false;
-    await this.revoke(marker);
-    return true;
-  }
-
   async revoke({ lease }: KeyValue): Promise<void> {
     try {
       await this.#request.caller.call(LeaseService.leaseRevoke, { ID: lease }, UNCANCELABLE);
@@ -169,21 +127,32 @@ export class LockQueue {
     }
   }
 
-  /** Returns the first ticket in the order of `range`, whose first key is `found`. */
-  async #nearestTicket(
-    found: KeyValue | undefined,
-    range: RangeRequest,
-  ): Promise<KeyValue | undefined> {
-    if (found === undefined || this.keys.isTicket(found)) return found;
-    const all = { ...range, keysOnly: true, limit: SCANNED_KEYS_MAX };
-    const { kvs, more } = await this.#request.caller
-      .call(KvService.range, all)
-      .catch((error: unknown) => {
-        throw hasCode(error, 'page-expired') ? new ApiError('unavailable', error.message) : error;
-      });
-    const ticket = kvs.find(this.keys.isTicket);
-    if (ticket !== undefined || !more) return ticket;
-    const text = `more than ${SCANNED_KEYS_MAX} keys are stored under the name of the lock; choose another name`;
-    throw new ApiError('invalid-request', text);
+  #keyOf(id: string): Uint8Array {
+    return fromByteString(this.#prefix + id);
+  }
+
+  /** Unlike a transaction, a range is exempt from the overload control if its request is. */
+  #find(range: RangeRequest, options: ReadOptions): Promise<Found> {
+    return new Promise((resolve, reject) => {
+      let position: Position;
+      const failed = (error: Error): void =>
+        reject(hasCode(error, 'page-expired') ? new ApiError('unavailable', error.message) : error);
+      readWaiters(
+        (request, next) => {
+          this.#request.caller
+            .call(KvService.range, request, options)
+            .then((response) => {
+              position = positionOf(response);
+              next(response, position.revision);
+            })
+            .catch(failed);
+        },
+        range,
+        (waiters, revision) => {
+          if (waiters === null) reject(new ApiError('invalid-request', TOO_MUCH_DATA_UNDER_LOCK));
+          else resolve({ waiter: waiters[0], position: { ...position, revision } });
+        },
+      );
+    });
   }
 }

@@ -1,12 +1,16 @@
-/** Locks in the plain HTTP API, beside etcd's recipe and the single key of earlier clients. */
+/** Locks in the plain HTTP API, beside etcd's recipe. */
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import {
+  AlarmAction,
+  AlarmType,
   AuthService,
   ElectionService,
   KvService,
   LeaseService,
   LockService,
+  MaintenanceService,
   PermissionType,
+  prefixRange,
   putOp,
 } from '@conclave/wire';
 import { PlainBench, type Reply, SERVERS, basic } from '../testing/plain-bench.js';
@@ -55,7 +59,7 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(renewed.outcome).toBe('204');
     expect(tokenOf(renewed)).toBe(tokenOf(held));
     expect(await send('PUT', B)).toBe(HELD);
-    expect(keys()).toEqual(['job', `job/${A}`]);
+    expect(keys()).toEqual([`job/${A}`]);
     expect([await send('DELETE', A), await send('DELETE', A)]).toEqual(['204', '204']);
     expect(await send('POST', A)).toBe(LOST);
     expect(await guardedWrite(held)).toBe(LOST);
@@ -91,14 +95,14 @@ describe.each(SERVERS)('on a %s', (server) => {
     const replies = await bench.settle(Promise.all(attempts));
     replies.push(await bench.send(`PUT ${url(A)}`));
     expect(new Set(replies.map((one) => `${one.outcome} ${tokenOf(one)}`)).size).toBe(1);
-    expect({ keys: keys(), leases: leases() }).toEqual({ keys: ['job', `job/${A}`], leases: 1 });
+    expect({ keys: keys(), leases: leases() }).toEqual({ keys: [`job/${A}`], leases: 1 });
   });
 
   test('of many clients that do not wait, one acquires the lock and none is queued', async () => {
     const attempts = Array.from({ length: 8 }, (_, i) => bench.begin(`PUT ${url(A + i)}`));
     const replies = await bench.settle(Promise.all(attempts));
     expect(replies.map(({ outcome }) => outcome).sort()).toEqual(['204', ...Array(7).fill(HELD)]);
-    expect({ keys: keys().length, leases: leases() }).toEqual({ keys: 2, leases: 1 });
+    expect({ keys: keys().length, leases: leases() }).toEqual({ keys: 1, leases: 1 });
   });
 
   test('a late request with an old token does not affect the next acquisition', async () => {
@@ -145,42 +149,45 @@ describe.each(SERVERS)('on a %s', (server) => {
     ]);
   });
 
-  test('it excludes the clients that create only the key of the name', async () => {
-    const create = (): Promise<string> =>
-      bench.outcome('PUT /api/keys/job?ttl=3000', { 'if-none-match': '*' }, 'earlier');
-    expect(await create()).toBe('201');
-    expect(await send('PUT', A)).toBe(HELD);
-    const { reply } = await waiting(`PUT ${url(A, '&wait=60&ttl=3000')}`);
-    expect(await send('POST', A)).toBe(LOST);
-    expect((await bench.send('GET /api/locks/job')).text).toBe('earlier');
-    await bench.send('DELETE /api/keys/job');
-    expect((await bench.settle(reply)).outcome).toBe('204');
-    expect(await create()).toBe('412 precondition-failed');
-    await bench.send('DELETE /api/keys/job');
-    expect(await send('POST', A)).toBe(LOST);
+  test('a key with the name of the lock is unrelated to it', async () => {
+    bench.put('job', 'data');
+    expect(await send('PUT', A)).toBe('204');
+    expect(await bench.outcome('DELETE /api/keys/job')).toBe('204');
+    expect(await send('POST', A)).toBe('204');
   });
 
-  test('it lets older waiters of those clients go first, but not newer ones', async () => {
-    await bench.send('PUT /api/keys/job.queue/older?ttl=3000');
-    expect(await send('PUT', A)).toBe(HELD);
-    const { reply } = await waiting(`PUT ${url(A, '&wait=60&ttl=3000')}`);
-    await bench.send('PUT /api/keys/job.queue/newer?ttl=3000');
-    expect(keys()).not.toContain('job');
-    await bench.send('DELETE /api/keys/job.queue/older');
-    expect((await bench.settle(reply)).outcome).toBe('204');
-  });
-
-  test('a ticket is listed with the waiters of those clients until it holds the lock', async () => {
-    const listed = (): string[] => keys().filter((key) => key.startsWith('job.queue/'));
+  test('a waiter takes over while the cluster has no space', async () => {
     await send('PUT', A, '&ttl=3000');
     const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
-    await send('PUT', C, '&wait=1&ttl=3000');
-    expect(listed()).toEqual([`job.queue/${B}`, `job.queue/${C}`]);
+    const raise = { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: 1n };
+    bench.cluster.ok(MaintenanceService.alarm, raise);
+    expect(await send('PUT', C, '&wait=1')).toBe('507 quota-exceeded');
     await send('DELETE', A);
     expect((await bench.settle(reply)).outcome).toBe('204');
-    expect(listed()).toEqual([`job.queue/${C}`]);
-    await send('DELETE', C);
-    expect(listed()).toEqual([]);
+    expect([await send('PUT', B), await send('POST', B)]).toEqual(['204', '204']);
+  });
+
+  test('a try succeeds while other keys are being created under the name', async () => {
+    let count = 0;
+    const reply = bench.begin(`PUT ${url(A, '&ttl=3000')}`);
+    bench.beforeCall = () => bench.put(`job/${count++}/nested`, '');
+    expect((await bench.settle(reply)).outcome).toBe('204');
+    expect(leases()).toBe(1);
+  });
+
+  test('a try that then finds a holder leaves the queue', async () => {
+    const { ID: lease } = bench.cluster.ok(LeaseService.leaseGrant, { TTL: 3_000 });
+    const created = ['job/data/1', `job/${lease.toString(16)}`];
+    bench.beforeCall = (method) => {
+      const key = method === 'LeaseGrant' ? created.shift() : undefined;
+      if (key) bench.cluster.ok(KvService.put, { key: encodeUtf8(key), lease });
+    };
+    expect(await send('PUT', A, '&ttl=3000')).toBe(HELD);
+    expect({ created, keys: keys().length, leases: leases() }).toEqual({
+      created: [],
+      keys: 2,
+      leases: 1,
+    });
   });
 
   test('a waiter whose ticket was deleted does not delay the lock', async () => {
@@ -191,32 +198,16 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(await send('PUT', B)).toBe('204');
   });
 
-  test('it stops waiting for such a waiter if that writes its key again', async () => {
-    await bench.send('PUT /api/keys/job.queue/older?ttl=3000');
-    const { reply } = await waiting(`PUT ${url(A, '&wait=5&ttl=3000')}`);
-    await bench.send('PUT /api/keys/job.queue/older?ttl=3000');
-    expect((await bench.settle(reply)).outcome).toBe('204');
-  });
-
-  test('it still waits for the next such waiter if the first writes its key again', async () => {
-    for (const name of ['first', 'second'])
-      await bench.send(`PUT /api/keys/job.queue/${name}?ttl=3000`);
-    expect(await send('PUT', A, '&wait=1&ttl=3000')).toBe(HELD);
-    await bench.send('PUT /api/keys/job.queue/first?ttl=3000');
-    expect(await send('PUT', A)).toBe(HELD);
-    await bench.send('DELETE /api/keys/job.queue/second');
-    expect(await send('PUT', A)).toBe('204');
-  });
-
-  test('a permanent key with the name of the lock is an error, not a wait', async () => {
-    await send('PUT', A, '&ttl=3000');
+  test("an etcd client's key that has lost its lease is an error, not a wait", async () => {
+    const key = encodeUtf8('job/694d8c1f2b3a4e05');
+    const { ID: lease } = bench.cluster.ok(LeaseService.leaseGrant, { TTL: 3_000 });
+    bench.cluster.ok(KvService.put, { key, lease });
     const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
-    bench.put('job', 'data');
-    await send('DELETE', A);
+    bench.cluster.ok(KvService.put, { key });
     expect((await bench.settle(reply)).outcome).toBe('409 no-ttl');
     expect(await send('PUT', C, '&wait=60')).toBe('409 no-ttl');
     expect(await bench.outcome('GET /api/locks/job')).toBe('409 no-ttl');
-    expect({ keys: keys(), leases: leases() }).toEqual({ keys: ['job'], leases: 0 });
+    expect({ keys: keys().length, leases: leases() }).toEqual({ keys: 1, leases: 1 });
   });
 
   test.each([
@@ -242,7 +233,7 @@ describe.each(SERVERS)('on a %s', (server) => {
       bench.cluster.ok(KvService.put, { key: encodeUtf8(`job/${name(lease)}`), lease });
       bench.put(`job/${lease}.data`, '');
       const { reply } = await waiting(`PUT ${url(A, '&wait=60&ttl=3000')}`);
-      expect(keys()).not.toContain('job');
+      expect(await send('POST', A)).toBe(LOST);
       bench.cluster.ok(LeaseService.leaseRevoke, { ID: lease });
       expect((await bench.settle(reply)).outcome).toBe('204');
       await send('DELETE', A);
@@ -262,14 +253,46 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(await send('PUT', A)).toBe('400 invalid-request');
   });
 
-  test('after a wait, the ETag is the token for the key of the name', async () => {
-    await send('PUT', A, '&ttl=3000');
+  test("after a wait, the ETag is the queue's token, and is valid with the name", async () => {
+    const first = await bench.send(`PUT ${url(A, '&ttl=3000')}`);
     const { reply } = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
     await send('DELETE', A);
-    const { etag } = (await bench.settle(reply)).headers;
-    for (const method of ['POST', 'PUT'])
-      expect((await bench.send(`${method} ${url(B)}`)).headers.etag).toBe(etag);
-    expect(await bench.outcome(`PUT /api/keys/state?lock=job@${etag?.slice(1, -1)}`)).toBe('204');
+    const second = await bench.settle(reply);
+    const { kvs } = bench.cluster.ok(KvService.range, { key: encodeUtf8(`job/${B}`) });
+    const token = kvs[0]!.createRevision;
+    for (const one of [
+      second,
+      await bench.send(`POST ${url(B)}`),
+      await bench.send(`PUT ${url(B)}`),
+    ])
+      expect({ etag: one.headers.etag, token: tokenOf(one) }).toEqual({
+        etag: `"${token}"`,
+        token,
+      });
+    expect(await bench.outcome(`PUT /api/keys/state?lock=job@${token}`)).toBe('204');
+    expect(await bench.outcome(`PUT /api/keys/state?lock=job@${tokenOf(first)}`)).toBe(LOST);
+    await send('DELETE', B);
+    expect(await bench.outcome(`PUT /api/keys/state?lock=job@${token}`)).toBe(LOST);
+  });
+
+  test("permission for the prefix NAME/ suffices, with the holder's key in a write", async () => {
+    const { cluster } = bench;
+    cluster.ok(AuthService.roleAdd, { name: 'app' });
+    for (const prefix of ['job/', 'state']) {
+      const perm = { ...prefixRange(prefix), permType: PermissionType.READWRITE };
+      cluster.ok(AuthService.roleGrantPermission, { name: 'app', perm });
+    }
+    cluster.addUser('app', 'app');
+    cluster.enableAuthentication();
+    const held = await bench.send(`PUT ${url(A, '&ttl=3000')}`, basic('app'));
+    const write = (lock: unknown): Promise<Reply> =>
+      bench.send(`PUT /api/keys/state?lock=${String(lock)}`, basic('app'));
+    expect((await write(held.headers['conclave-lock'])).outcome).toBe('204');
+    expect(await write(`job@${tokenOf(held)}`)).toMatchObject({
+      outcome: '403 permission-denied',
+      text: expect.stringContaining('needs to read NAME and the prefix NAME/'),
+    });
+    expect(await bench.outcome(`POST ${url(A)}`, basic('app'))).toBe('204');
   });
 
   test("deleting the holder's ticket passes the lock on at once", async () => {
@@ -280,15 +303,6 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(await send('POST', A)).toBe(LOST);
     await bench.send(`DELETE /api/keys/job/${B}`);
     expect(await send('PUT', C)).toBe('204');
-  });
-
-  test('an old key that gets a lease does not end the lock of the holder', async () => {
-    bench.put('job/data', '');
-    await send('PUT', A, '&ttl=3000');
-    const { ID: lease } = bench.cluster.ok(LeaseService.leaseGrant, { TTL: 3_000 });
-    bench.cluster.ok(KvService.put, { key: encodeUtf8('job/data'), lease });
-    expect(await send('PUT', B)).toBe(HELD);
-    expect(await send('POST', A)).toBe('204');
   });
 
   test('a follower sees each holder, and is not woken by waiters', async () => {
@@ -303,8 +317,7 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(await bench.outcome('GET /api/locks/job', known)).toBe('304');
     await send('DELETE', A);
     await bench.settle(waiter.reply);
-    // The follower may read between the release and the next acquisition.
-    expect((await bench.settle(next.reply)).outcome).toMatch(/^200|^404/);
+    expect((await bench.settle(next.reply)).text).toBe('127.0.0.1');
     expect((await bench.send(follow, known)).text).toBe('127.0.0.1');
   });
 
@@ -317,7 +330,7 @@ describe.each(SERVERS)('on a %s', (server) => {
     bench.calls.length = 0;
     await send('DELETE', A);
     expect((await bench.settle(Promise.any(replies))).outcome).toBe('204');
-    expect(bench.calls.join()).toBe('Range,LeaseRevoke,Txn,LeaseKeepAlive,Range,Txn');
+    expect(bench.calls.join()).toBe('Range,LeaseRevoke,Range,Range,LeaseKeepAlive');
   });
 
   test('a stopping server sends its waiters elsewhere, and leaves their places', async () => {

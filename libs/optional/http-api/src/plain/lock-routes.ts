@@ -1,7 +1,7 @@
 /**
  * `/api/locks`: acquire, renew, release and follow a lock, which is also an election.
  *
- * The client names each acquisition with an ID, and all state is in the lock's keys (lock-keys.ts). Any
+ * The client names each acquisition with an ID, and all state is in the lock's queue (lock-queue.ts). Any
  * server can therefore continue a request that another has begun.
  */
 import type { OutgoingHttpHeaders } from 'node:http';
@@ -11,12 +11,11 @@ import { UNCANCELABLE } from './api-caller.js';
 import { ApiError, invalidValue } from './api-error.js';
 import { type ApiRequest, FENCING_TOKEN_HEADER, LOCK_HEADER, TTL_HEADER } from './api-request.js';
 import { KeySelection } from './key-selection.js';
-import type { LockState } from './lock-keys.js';
 import { type Grant, LockQueue } from './lock-queue.js';
 import { TTL_SECONDS_MAX, WAIT_SECONDS_MAX } from './plain-limits.js';
 import { Preconditions, entityTag } from './preconditions.js';
 import { waitForChange } from './selection-watch.js';
-import { readValue } from './write-routes.js';
+import { readBody } from './write-call.js';
 
 /** Longer than the lease ID that names a ticket of etcd's, and than a host name that two jobs might share. */
 export const LOCK_ID_PATTERN = /^[0-9A-Za-z_-]{20,64}$/;
@@ -24,6 +23,7 @@ export const LOCK_TTL_SECONDS = 30;
 export const TOKEN_MAX = Number.MAX_SAFE_INTEGER;
 /** A waiter's lease is renewed this many times per TTL, as clients do. */
 const RENEWALS_PER_TTL = 3;
+const ADVICE_TO_WAIT = 'add ?wait=SECONDS to wait for it';
 
 export async function acquireLock(request: ApiRequest): Promise<void> {
   const startMs = performance.now();
@@ -32,72 +32,77 @@ export async function acquireLock(request: ApiRequest): Promise<void> {
   const id = idOf(request);
   const seconds = target.count('wait', WAIT_SECONDS_MAX);
   const endMs = startMs + 1_000 * (seconds ?? 0);
-  const entered = await enter(request, queue, id, seconds === null);
-  if ('token' in entered) return respond(request, entered);
-  for (let state = entered; ; state = await queue.read(id)) {
-    const { ticket, marker } = state;
-    if (!queue.keys.isOwn(ticket)) throw placeLost();
+  const grant = await enter(request, queue, id, seconds === null);
+  if (grant !== null) return respond(request, grant);
+  // The ticket is read last, so that it existed when it had no predecessor.
+  for (let ticket = await queue.ticket(id); ticket !== undefined;) {
+    const { waiter, position } = await queue.predecessor(ticket);
+    ticket = await sameTicket(queue, id, ticket);
+    if (ticket === undefined) break;
     // The client counts the TTL from when it sent the request.
     const waited = Math.floor((performance.now() - startMs) / 1_000);
     const ttl = await keepAlive(request, ticket, placeLost);
-    const grant = { key: ticket.key, token: ticket.createRevision, ttl: waited + ttl };
-    if (marker?.lease === ticket.lease)
-      return respond(request, { ...grant, markerRevision: marker.createRevision });
-    if (await queue.removeOrphan(state)) continue;
-    const obstacle = await queue.obstacle(state, ticket);
-    if (obstacle === undefined) {
-      const markerRevision = await queue.mark(ticket);
-      if (markerRevision !== null) return respond(request, { ...grant, markerRevision });
-      continue;
-    }
-    if (obstacle.lease === 0n) await queue.revoke(ticket);
-    requireTtl(obstacle);
+    if (waiter === undefined) return respond(request, grantOf(ticket, waited + ttl));
+    if (waiter.lease === 0n) await queue.revoke(ticket);
+    requireTtl(waiter);
     const leftMs = endMs - performance.now();
     if (leftMs <= 0) throw lockHeld('repeat the request to keep waiting, or send DELETE to stop');
-    const changed = waitForChange(request, [selectionOf(obstacle)], state.position, leftMs);
+    const changed = waitForChange(request, selectionOf(waiter), position, leftMs);
     while (await isPendingAfter(changed, (1_000 * ttl) / RENEWALS_PER_TTL))
       await keepAlive(request, ticket, placeLost);
     if (exchange.isStopped) throw new ApiError('unavailable', 'the server is stopping');
   }
+  throw placeLost();
 }
 
-/** Creates the caller's ticket if it has none. A waiter does not retain the value after this. */
+/**
+ * Creates the caller's ticket if it has none, and returns the grant if that has acquired the lock. A waiter
+ * does not retain the value after this.
+ */
 async function enter(
   request: ApiRequest,
   queue: LockQueue,
   id: string,
-  onlyIfFree: boolean,
-): Promise<Grant | LockState> {
+  isTry: boolean,
+): Promise<Grant | null> {
   const ttl = request.target.count('ttl', TTL_SECONDS_MAX) ?? LOCK_TTL_SECONDS;
-  const body = await readValue(request);
-  // This read also rejects a caller without permission, before it has a lease.
-  let state = await queue.read(id);
-  if (state.ticket !== undefined) return state;
-  requireTtl(state.marker);
-  if (await queue.removeOrphan(state)) state = await queue.read(id);
-  if (!onlyIfFree || queue.keys.isFree(state)) {
-    const value = body.length > 0 ? body : Buffer.from(request.caller.host);
-    const grant = await queue.enter(state, { id, value, ttl, onlyIfFree });
-    if (grant !== null) return grant;
-    state = await queue.read(id);
+  const body = await readBody(request);
+  const applicant = { id, ttl, value: body.length > 0 ? body : Buffer.from(request.caller.host) };
+  // The first attempt of a try also fails if another key is created under the name. That must not be
+  // reported as a holder, so the second joins the queue, and leaves it again if it is not first.
+  for (let onlyIfFree = isTry; ; onlyIfFree = false) {
+    // This read also rejects a caller without permission, before it has a lease.
+    const seen = await queue.holder();
+    requireTtl(seen.waiter);
+    if (seen.waiter !== undefined && (await queue.ticket(id)) !== undefined) return null;
+    if (seen.waiter !== undefined && isTry) throw lockHeld(ADVICE_TO_WAIT);
+    const grant = await queue.enter(seen, applicant, onlyIfFree);
+    if (grant !== null || !isTry) return grant;
+    if (!onlyIfFree) break;
   }
-  if (onlyIfFree && state.ticket === undefined) throw lockHeld('add ?wait=SECONDS to wait for it');
-  return state;
+  const ticket = await queue.ticket(id);
+  if (ticket === undefined || (await queue.predecessor(ticket)).waiter === undefined) return null;
+  await queue.revoke(ticket);
+  throw lockHeld(ADVICE_TO_WAIT);
+}
+
+async function sameTicket(
+  queue: LockQueue,
+  id: string,
+  { createRevision }: KeyValue,
+): Promise<KeyValue | undefined> {
+  const ticket = await queue.ticket(id);
+  return ticket?.createRevision === createRevision ? ticket : undefined;
 }
 
 /** It continues after a disconnection, so that a holder whose renewals time out keeps its lock. */
 export async function renewLock(request: ApiRequest): Promise<void> {
   const queue = new LockQueue(request);
   const ticket = await ownTicket(request, queue);
-  const marker = ticket && (await queue.get(queue.keys.marker.key));
-  if (ticket === undefined || marker?.lease !== ticket.lease) throw lockLost();
-  const ttl = await keepAlive(request, ticket, lockLost, UNCANCELABLE);
-  respond(request, {
-    key: ticket.key,
-    token: ticket.createRevision,
-    markerRevision: marker.createRevision,
-    ttl,
-  });
+  // A recovery can bring back a predecessor.
+  if (ticket === undefined || (await queue.predecessor(ticket, UNCANCELABLE)).waiter !== undefined)
+    throw lockLost();
+  respond(request, grantOf(ticket, await keepAlive(request, ticket, lockLost, UNCANCELABLE)));
 }
 
 /** Also leaves the queue. It succeeds if there is nothing to release, so that it can be repeated. */
@@ -115,15 +120,18 @@ export async function getLock(request: ApiRequest): Promise<void> {
   const conditions = new Preconditions(request.message);
   const endMs = performance.now() + 1_000 * (target.count('wait', WAIT_SECONDS_MAX) ?? 0);
   for (;;) {
-    const state = await queue.read(null);
-    const holder = queue.keys.holderOf(state);
+    const { waiter: holder, position } = await queue.holder();
     requireTtl(holder);
     const isKnown = !conditions.passesIfNoneMatch(holder?.modRevision ?? 0);
     const isAwaited = conditions.ifNoneMatch === null ? holder === undefined : isKnown;
     const leftMs = endMs - performance.now();
     if (isAwaited && leftMs > 0 && !exchange.isStopped) {
-      const keys = holder ? [selectionOf(holder)] : [queue.keys.marker, queue.keys.tickets];
-      await waitForChange(request, keys, state.position, leftMs);
+      await waitForChange(
+        request,
+        holder ? selectionOf(holder) : queue.selection,
+        position,
+        leftMs,
+      );
       continue;
     }
     if (holder === undefined) throw new ApiError('key-not-found', 'the lock has no holder');
@@ -147,9 +155,12 @@ function idOf({ target }: ApiRequest): string {
 /** With `token`, a later ticket that has the same ID is not the caller's. */
 async function ownTicket(request: ApiRequest, queue: LockQueue): Promise<KeyValue | undefined> {
   const token = request.target.count('token', TOKEN_MAX);
-  const ticket = await queue.get(queue.keys.ticketOf(idOf(request)));
-  if (!queue.keys.isOwn(ticket)) return undefined;
-  return token === null || token === ticket.createRevision ? ticket : undefined;
+  const ticket = await queue.ticket(idOf(request), UNCANCELABLE);
+  return token === null || token === ticket?.createRevision ? ticket : undefined;
+}
+
+function grantOf({ key, createRevision }: KeyValue, ttl: number): Grant {
+  return { key, token: createRevision, ttl };
 }
 
 /** Returns the TTL. */
@@ -168,7 +179,7 @@ async function keepAlive(
 function requireTtl(entry: KeyValue | undefined): void {
   if (entry?.lease !== 0n) return;
   const key = quoteText(Buffer.from(entry.key).toString());
-  const text = `the key ${key} has no TTL, so the lock would never be free; choose another name`;
+  const text = `the key ${key} has no TTL, so the lock would never be free; delete the key, or choose another name`;
   throw new ApiError('no-ttl', text);
 }
 
@@ -185,10 +196,10 @@ function isPendingAfter(work: Promise<void>, delayMs: number): Promise<boolean> 
   }).finally(() => clearTimeout(timer));
 }
 
-function respond({ exchange }: ApiRequest, { key, token, markerRevision, ttl }: Grant): void {
+function respond({ exchange }: ApiRequest, { key, token, ttl }: Grant): void {
   exchange.respond(204, {
     ...lockHeaders(key, token),
-    ETag: entityTag(markerRevision),
+    ETag: entityTag(token),
     [TTL_HEADER]: ttl,
   });
 }

@@ -5,7 +5,8 @@ import { LOCK_ID_PATTERN, LOCK_TTL_SECONDS, TOKEN_MAX } from './lock-routes.js';
 import { PAGE_KEYS_MAX, TTL_SECONDS_MAX, WAIT_SECONDS_MAX } from './plain-limits.js';
 import { REVISIONS_PATTERN, TAGS_PATTERN } from './preconditions.js';
 import { PAGE_TOKEN_PATTERN } from './read-routes.js';
-import { LOCK_PATTERN } from './write-routes.js';
+import { REVISION_PATTERN } from './txn-body.js';
+import { LOCK_PATTERN } from './write-call.js';
 
 const STRING = { type: 'string' };
 const KEY = { type: 'string', minLength: 1 };
@@ -39,7 +40,7 @@ const PARAMETERS = {
     'query',
     'lock',
     matching(LOCK_PATTERN.source),
-    '`KEY@TOKEN`. The write is applied only while that lock is held with that fencing token.',
+    '`NAME@TOKEN`, or `KEY@TOKEN`. The write is applied only while that lock is held with that fencing token.',
   ),
   limit: parameter(
     'query',
@@ -236,7 +237,7 @@ function lockOperations(name: object, suffix: string): object {
     headers: {
       ...LOCK_HEADERS,
       ETag: required({
-        description: 'The revision that created the key of the name.',
+        description: 'The fencing token.',
         schema: STRING,
       }),
       [TTL_HEADER]: required({ description: remaining, schema: REVISION }),
@@ -283,6 +284,43 @@ function lockOperations(name: object, suffix: string): object {
     },
   };
 }
+
+const TXN_OPERATION = {
+  operationId: 'txn',
+  summary: 'Check the revisions of several keys, and then put and delete atomically',
+  parameters: [PARAMETERS.lock, PARAMETERS.writeId],
+  requestBody: { required: true, content: json(schemaRef('Transaction')) },
+  responses: {
+    204: { description: 'The transaction was applied.', headers: HEADERS.etag },
+    ...errorResponses(...WRITE_ERRORS, 'body-timeout', 'too-large', 'quota-exceeded'),
+  },
+};
+
+/** The forms of an object that has bytes under `name`, as text or as base64. */
+function withBytes(name: string, minLength: number, others: readonly object[] = [{}]): object[] {
+  const forms = [
+    { [name]: { ...STRING, minLength } },
+    { [`${name}Base64`]: { ...BASE64, minLength } },
+  ];
+  return others.flatMap((other) => forms.map((form) => ({ ...other, ...form })));
+}
+
+function listOf(description: string, forms: readonly object[]): object {
+  const oneOf = forms.map((properties) => {
+    return {
+      type: 'object',
+      properties,
+      required: Object.keys(properties),
+      additionalProperties: false,
+    };
+  });
+  return { type: 'array', description, items: { oneOf } };
+}
+
+const EXPECTED_REVISION = {
+  description: "The number in the key's ETag, or null if the key must not exist.",
+  oneOf: [count(999_999_999_999_999), matching(REVISION_PATTERN.source), { type: 'null' }],
+};
 
 const EVENTS_DESCRIPTION = `Give either \`prefix\` or \`key\`. The data of each event is JSON.
 
@@ -345,12 +383,36 @@ const SCHEMAS = {
       next: { ...STRING, description: 'Absent on the last page.' },
     },
   },
+  Transaction: {
+    type: 'object',
+    description: 'A key may be put only once, and not also be deleted.',
+    additionalProperties: false,
+    properties: {
+      if: listOf(
+        'Conditions, which must all hold.',
+        withBytes('key', 1, [{ revision: EXPECTED_REVISION }]),
+      ),
+      put: listOf(
+        'Keys to write. They become permanent.',
+        withBytes('value', 0, withBytes('key', 1)),
+      ),
+      delete: listOf('Keys and prefixes to delete.', [
+        ...withBytes('key', 1),
+        ...withBytes('prefix', 1),
+      ]),
+    },
+  },
   Error: {
     type: 'object',
     required: ['code', 'message'],
     properties: {
       code: { ...STRING, enum: Object.keys(ERROR_STATUS) },
       message: STRING,
+      failed: {
+        type: 'array',
+        items: { type: 'integer' },
+        description: "The indexes of a transaction's conditions that have failed.",
+      },
       writeIdTime: {
         ...REVISION,
         description: 'The Unix time in milliseconds for a new `Write-Id`.',
@@ -366,12 +428,13 @@ export function openApiDocument(): object {
     info: {
       title: 'Conclave plain HTTP API',
       version: '1',
-      description: 'Keys, TTLs, locks and change streams with raw values.',
+      description: 'Keys, TTLs, transactions, locks and change streams with raw values.',
     },
     security: [{}, { password: [] }, { token: [] }, { certificate: [] }],
     paths: {
       '/api/keys/{key}': keyOperations(inPath, 'Key'),
       '/api/keys': keyOperations(inQuery, 'AnyKey'),
+      '/api/txn': { post: TXN_OPERATION },
       '/api/renew/{key}': renewOperations(inPath, 'Key'),
       '/api/renew': renewOperations(inQuery, 'AnyKey'),
       '/api/locks/{key}': lockOperations(inPath, 'Lock'),

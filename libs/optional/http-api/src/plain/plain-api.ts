@@ -35,6 +35,7 @@ import {
 import { ReadQueue } from './read-queue.js';
 import { getKey, listKeys } from './read-routes.js';
 import { RequestTarget } from './request-target.js';
+import { runTxn } from './txn-route.js';
 import { deleteKey, putKey, renewKey } from './write-routes.js';
 
 interface Operation {
@@ -65,6 +66,7 @@ export const ROUTES: readonly Route[] = [
       DELETE: { serve: deleteKey, parameters: ['lock'] },
     },
   },
+  { path: '/api/txn', hasKey: false, methods: { POST: { serve: runTxn, parameters: ['lock'] } } },
   { path: '/api/renew', hasKey: true, methods: { POST: { serve: renewKey, parameters: [] } } },
   {
     path: '/api/locks',

@@ -37,7 +37,7 @@ export async function getKey(request: ApiRequest): Promise<void> {
   let response = await read();
   const isUnchanged = !conditions.passesIfNoneMatch(response.kvs[0]?.modRevision ?? 0);
   if (seconds !== null && isUnchanged && !target.text('after')) {
-    await waitForChange(request, [selection], positionOf(response), 1_000 * seconds);
+    await waitForChange(request, selection, positionOf(response), 1_000 * seconds);
     response = await read();
   }
   const [entry] = response.kvs;
@@ -86,7 +86,7 @@ async function waitAfterEventId(
   seconds: number,
 ): Promise<void> {
   const from = await resumePosition(request, selection, request.target.text('after') ?? '');
-  if (from !== null) await waitForChange(request, [selection], from, 1_000 * seconds);
+  if (from !== null) await waitForChange(request, selection, from, 1_000 * seconds);
 }
 
 export const PAGE_TOKEN_PATTERN = /^(?:([0-9a-f-]+)\.([A-Za-z0-9_-]+))?$/;

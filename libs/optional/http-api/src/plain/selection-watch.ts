@@ -36,16 +36,16 @@ export function streamChanges(
 /** Resolves as soon as a selection may differ from its state at `from`, or after `delayMs`. */
 export function waitForChange(
   request: ApiRequest,
-  selections: readonly KeySelection[],
+  selection: KeySelection,
   from: Position,
   delayMs: number,
 ): Promise<void> {
   const { exchange } = request;
-  const watches = selections.map((one) => new SelectionWatch(request, one, from, false));
-  const stop = (): void => watches.forEach((watch) => watch.stop());
+  const watch = new SelectionWatch(request, selection, from, false);
+  const stop = (): void => watch.stop();
   const timer = setTimeout(stop, delayMs);
   exchange.listener = { stop, drained() {} };
-  return Promise.race(watches.map((watch) => watch.run())).finally(() => {
+  return watch.run().finally(() => {
     clearTimeout(timer);
     stop();
     exchange.listener = null;

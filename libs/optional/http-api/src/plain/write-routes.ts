@@ -1,34 +1,22 @@
 /** `PUT`, `DELETE` and renewals. A key with a TTL has a lease of its own, which clients never see. */
 import type { OutgoingHttpHeaders } from 'node:http';
-import { WRITE_ID, fromByteString, parseWriteId } from '@conclave/base';
-import {
-  EtcdError,
-  type KeyValue,
-  KvService,
-  LeaseService,
-  type MethodDescriptor,
-  createdAt,
-  deleteOp,
-  putOp,
-} from '@conclave/wire';
+import { EtcdError, type KeyValue, KvService, LeaseService, deleteOp, putOp } from '@conclave/wire';
 import { UNCANCELABLE } from './api-caller.js';
-import { ApiError, type ErrorCode, hasMessage, invalidValue, isTemporary } from './api-error.js';
+import { ApiError, hasMessage, isTemporary } from './api-error.js';
 import { type ApiRequest, FENCING_TOKEN_HEADER, TTL_HEADER } from './api-request.js';
-import { Cancellation } from './cancellation.js';
-import { type Guard, guardedResult, guardedTxn } from './guarded-write.js';
-import { leaseIdOf, readKeyLease } from './key-leases.js';
+import type { Guard } from './guarded-write.js';
+import { leaseIdOf } from './key-leases.js';
 import { KeySelection, positionOf } from './key-selection.js';
 import { TTL_SECONDS_MAX } from './plain-limits.js';
 import { Preconditions, entityTag, preconditionFailed } from './preconditions.js';
 import { keyNotFound } from './read-routes.js';
+import { type Write, readBody, sendGuarded, sendWrite, writeOf } from './write-call.js';
 
-interface Write {
+interface KeyWrite extends Write {
   readonly key: Uint8Array;
   readonly conditions: Preconditions;
-  readonly hasLock: boolean;
-  /** The lock, followed by the conditions. */
+  /** The conditions, for a transaction. */
   readonly guards: readonly Guard[];
-  readonly writeId: string | null;
 }
 
 interface Stored {
@@ -37,38 +25,19 @@ interface Stored {
   readonly ttl: number | null;
 }
 
-function writeOf({ message, target, key: name }: ApiRequest): Write {
-  const writeId = (message.headers[WRITE_ID] as string | undefined) ?? null;
-  if (writeId !== null && !parseWriteId(writeId)?.position) {
-    throw invalidValue('Write-Id', 'a version 7 UUID, or UUID/SEQUENCE/LOWEST', writeId);
-  }
-  // Members find the time 0 malformed, and a gateway would conclude that they lack write IDs.
-  if (writeId?.startsWith('00000000-0000-')) {
-    throw new ApiError('write-id-rejected', 'Write-Id has expired, because its time is 0');
-  }
-  const conditions = new Preconditions(message);
-  const { key } = KeySelection.ofKey(name);
-  const lock = lockGuards(target.text('lock'));
-  const guards = [...lock, ...conditions.guards(key)];
-  return { key, conditions, hasLock: lock.length > 0, guards, writeId };
+function keyWriteOf(request: ApiRequest): KeyWrite {
+  const conditions = new Preconditions(request.message);
+  const { key, rangeEnd } = KeySelection.ofKey(request.key);
+  const replaced = conditions.ifNoneMatch === '*' ? [] : [{ key, rangeEnd }];
+  return { ...writeOf(request, replaced), key, conditions, guards: conditions.guards(key) };
 }
 
-export const LOCK_PATTERN = /^([\s\S]+)@([1-9][0-9]{0,14})$/;
-
-/** The lock is a parameter, because a write whose header a proxy has dropped would be applied unguarded. */
-function lockGuards(parameter: string | null): Guard[] {
-  if (parameter === null) return [];
-  const [, lock, digits] = LOCK_PATTERN.exec(parameter) ?? [];
-  if (lock === undefined)
-    throw invalidValue('lock', 'a key and its fencing token, such as locks/job@12', parameter);
-  const token = Number(digits);
-  const text = `the lock is not held with the fencing token ${token}; acquire it again`;
-  const error = (): ApiError => new ApiError('lock-lost', text);
-  return [{ compare: [createdAt(fromByteString(lock), token)], branch: 'success', error }];
+function isGuarded({ lock, guards }: KeyWrite): boolean {
+  return lock !== null || guards.length > 0;
 }
 
 export async function putKey(request: ApiRequest): Promise<void> {
-  const write = writeOf(request);
+  const write = keyWriteOf(request);
   const wanted = request.target.count('ttl', TTL_SECONDS_MAX);
   // Responses have this header, so a client may send it too, and its lock would never expire.
   if (wanted === null && TTL_HEADER.toLowerCase() in request.message.headers) {
@@ -77,7 +46,7 @@ export async function putKey(request: ApiRequest): Promise<void> {
   if ('content-range' in request.message.headers) {
     throw new ApiError('invalid-request', 'Content-Range is not supported; send the whole value');
   }
-  const value = await readValue(request);
+  const value = await readBody(request);
   const { revision, ttl }: Stored =
     wanted === null
       ? { revision: await put(request, write, value, 0n), ttl: null }
@@ -86,7 +55,7 @@ export async function putKey(request: ApiRequest): Promise<void> {
   if (ttl !== null) headers[TTL_HEADER] = ttl;
   if (write.conditions.ifNoneMatch !== '*') {
     request.exchange.respond(204, headers);
-    return request.leases.releasePrevious(request.caller, write.key, revision);
+    return request.leases.releasePrevious(request.caller, write.replaced, revision);
   }
   // Clients take 201 to mean that they hold the lock.
   if (ttl === 0) {
@@ -97,57 +66,24 @@ export async function putKey(request: ApiRequest): Promise<void> {
   request.exchange.respond(201, headers, '');
 }
 
-/**
- * A canceled write may still be applied, and the removal of the key's previous lease needs its result.
- * If the client disconnects, the write is therefore canceled only if it is delayed and the key has no
- * such lease.
- */
-function sendWrite<Request, Response>(
-  { caller, limits }: ApiRequest,
-  { key, conditions, writeId }: Write,
-  method: MethodDescriptor<Request, Response>,
-  fields: Partial<Request>,
-): Promise<Response> {
-  if (conditions.ifNoneMatch === '*') return caller.call(method, fields, { writeId });
-  caller.cancellation.throwIfCanceled();
-  const cancellation = new Cancellation();
-  const dueMs = performance.now() + limits.writeGraceMs;
-  const cancel = (): void => {
-    readKeyLease(caller, key).then(
-      (lease) => lease === null && cancellation.cancel(),
-      // The write continues until its timeout.
-      () => {},
-    );
-  };
-  let timer: NodeJS.Timeout | undefined;
-  return caller.cancellation
-    .during(caller.call(method, fields, { writeId, cancellation }), () => {
-      timer = setTimeout(cancel, Math.max(0, dueMs - performance.now()));
-    })
-    .finally(() => clearTimeout(timer));
-}
-
 /** Returns the revision of the write. */
 async function put(
   request: ApiRequest,
-  write: Write,
+  write: KeyWrite,
   value: Uint8Array,
   lease: bigint,
 ): Promise<number> {
   const { key, guards } = write;
-  if (guards.length === 0) {
+  if (!isGuarded(write)) {
     const response = await sendWrite(request, write, KvService.put, { key, value, lease });
     return positionOf(response).revision;
   }
-  const txn = guardedTxn(guards, putOp(key, value, lease));
-  const response = await sendWrite(request, write, KvService.txn, txn);
-  guardedResult(guards, response);
-  return positionOf(response).revision;
+  return (await sendGuarded(request, write, guards, [putOp(key, value, lease)])).revision;
 }
 
 async function putWithTtl(
   request: ApiRequest,
-  write: Write,
+  write: KeyWrite,
   value: Uint8Array,
   wanted: number,
 ): Promise<Stored> {
@@ -158,7 +94,7 @@ async function putWithTtl(
   // precedence too.
   const before = await caller.call(KvService.range, { key, keysOnly: true });
   const passes = conditions.passes(before.kvs[0]?.modRevision ?? 0);
-  if (!passes && writeId === null && !write.hasLock) throw preconditionFailed();
+  if (!passes && writeId === null && write.lock === null) throw preconditionFailed();
   const ID = leaseIdOf(key, wanted, writeId);
   if (passes) leases.retain(ID);
   try {
@@ -198,44 +134,27 @@ async function grantLease({ caller }: ApiRequest, ID: bigint, TTL: number): Prom
   }
 }
 
-export function readValue({ response, bodies, limits }: ApiRequest): Promise<Uint8Array> {
-  return new Promise((resolve, reject) => {
-    const fail = (code: ErrorCode, text: string): void => reject(new ApiError(code, text));
-    bodies.read(
-      response,
-      (body) => {
-        if (typeof body !== 'string') resolve(body);
-        else if (body === 'too-large') fail('too-large', 'the value exceeds --max-request-bytes');
-        else if (body === 'too-many') fail('too-many-requests', 'too many values are in flight');
-        else fail('body-timeout', `the value did not arrive within ${limits.bodyMs} ms`);
-      },
-      () => fail('invalid-request', 'the value is incomplete'),
-    );
-  });
-}
-
 export async function deleteKey(request: ApiRequest): Promise<void> {
-  const write = writeOf(request);
+  const write = keyWriteOf(request);
   const { deleted, revision } = await remove(request, write);
   if (deleted === 0) throw keyNotFound();
   request.exchange.respond(204, {});
-  await request.leases.releasePrevious(request.caller, write.key, revision);
+  await request.leases.releasePrevious(request.caller, write.replaced, revision);
 }
 
 async function remove(
   request: ApiRequest,
-  write: Write,
+  write: KeyWrite,
 ): Promise<{ deleted: number; revision: number }> {
   const { key, guards } = write;
-  if (guards.length === 0) {
+  if (!isGuarded(write)) {
     const response = await sendWrite(request, write, KvService.deleteRange, { key });
     return { deleted: response.deleted, revision: positionOf(response).revision };
   }
-  const txn = guardedTxn(guards, deleteOp(key));
-  const response = await sendWrite(request, write, KvService.txn, txn);
-  const result = guardedResult(guards, response);
+  const { revision, results } = await sendGuarded(request, write, guards, [deleteOp(key)]);
+  const result = results[0]?.response;
   const deleted = result?.$case === 'responseDeleteRange' ? result.responseDeleteRange.deleted : 0;
-  return { deleted, revision: positionOf(response).revision };
+  return { deleted, revision };
 }
 
 export async function renewKey(request: ApiRequest): Promise<void> {

@@ -1,7 +1,8 @@
 /** The plain HTTP API on a loopback port, in front of production members and a gateway on virtual time. */
+import { randomBytes } from 'node:crypto';
 import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { setTimeout as nextTimer } from 'node:timers/promises';
-import { type CallHandler, NO_PROBE, encodeUtf8 } from '@conclave/base';
+import { type CallHandler, NO_PROBE, encodeUtf8, formatSessionUuid } from '@conclave/base';
 import { ClientEndpoints } from '@conclave/client-endpoints';
 import { KvService } from '@conclave/wire';
 import { MemoryLinks } from '../../../../../apps/gateway/src/testing/memory-links.js';
@@ -32,6 +33,8 @@ export class PlainBench {
   readonly links: MemoryLinks;
   /** The method of each call that has reached the member or the router. */
   readonly calls: string[] = [];
+  /** Runs before each such call. */
+  beforeCall: ((method: string) => unknown) | null = null;
   endpoints!: ClientEndpoints;
   port = 0;
   #shutdown: Promise<void> | undefined;
@@ -50,14 +53,19 @@ export class PlainBench {
     const { cluster, links, calls } = bench;
     const inner =
       server === 'gateway' ? links.gateway.router : cluster.clientPort(cluster.followers[0]!);
+    const record = (path: string): void => {
+      const method = path.replace(/.*\//, '');
+      calls.push(method);
+      bench.beforeCall?.(method);
+    };
     const handler: CallHandler = {
       open(call) {
-        calls.push(call.headers.method.replace(/.*\//, ''));
+        record(call.headers.method);
         return inner.open(call);
       },
       unary(headers) {
         const unary = inner.unary?.(headers) ?? null;
-        if (unary !== null) calls.push(headers.method.replace(/.*\//, ''));
+        if (unary !== null) record(headers.method);
         return unary;
       },
     };
@@ -78,6 +86,11 @@ export class PlainBench {
   put(key: string, value: string): number {
     const fields = { key: encodeUtf8(key), value: encodeUtf8(value) };
     return this.cluster.ok(KvService.put, fields).header?.revision ?? 0;
+  }
+
+  newWriteId(): Headers {
+    const nowMs = this.cluster.currentLeader.running.clock.wallMs();
+    return { 'write-id': formatSessionUuid(nowMs, randomBytes(10).toString('hex')) };
   }
 
   compact(): void {

@@ -22,7 +22,7 @@ export interface Write {
   outcome: number | 'rejected' | 'unknown';
 }
 
-/** The value of each lock from `/api/locks`, which the server writes more than once. */
+/** The value of each lock from `/api/locks`. It is not unique, because a repetition can create a ticket again. */
 export const QUEUED_VALUE = 'queued';
 /** Keeps a fenced key out of its lock's queue. */
 const FENCED_PREFIX = 'app/by/';
@@ -35,11 +35,16 @@ export function fencedKey(lock: string, token: number): string {
 /** The time during which a response has entitled its client to a lock. */
 export interface Hold {
   readonly name: string;
-  /** Tokens are ordered only among the holders of one kind. */
-  readonly kind: 'key' | 'queue';
   readonly token: number;
   readonly fromMs: number;
   toMs: number;
+}
+
+/** The conditions of a transaction, and its response. The revision of a missing key is 0. */
+export interface Conditions {
+  readonly expected: readonly { readonly key: string; readonly revision: number }[];
+  /** The revision of the transaction, or the indexes of the conditions that have failed. */
+  readonly outcome: number | readonly number[];
 }
 
 export interface View {
@@ -59,6 +64,7 @@ export class History {
   readonly seen = new Set<string>();
   readonly holds: Hold[] = [];
   readonly views: View[] = [];
+  readonly conditions: Conditions[] = [];
   readonly #writes = new Map<string, Write>();
   readonly #registers = new Map<string, RegisterOperation[]>();
   #clock = 0;
@@ -97,14 +103,14 @@ export class History {
     }
     const holds = this.holds.filter(({ fromMs, toMs }) => fromMs < toMs);
     for (const one of holds) {
-      const next = holds.find(({ name, kind, token, fromMs }) => {
-        const isLater = kind === one.kind ? token > one.token : fromMs >= one.fromMs;
-        return name === one.name && isLater && fromMs < one.toMs;
-      });
+      const next = holds.find(
+        ({ name, token, fromMs }) => name === one.name && token > one.token && fromMs < one.toMs,
+      );
       if (next)
         this.report(2, `the holder with token ${one.token} outlasts the start of ${next.token}`);
     }
     for (const view of this.views) this.#checkView(view, changes);
+    for (const one of this.conditions) this.#checkConditions(one, changes);
   }
 
   checkFencing(changes: readonly Change[]): void {
@@ -132,6 +138,21 @@ export class History {
       const actual = revisions.get(value) ?? 'rejected';
       if (outcome === 'unknown' || outcome === actual) continue;
       this.report(1, `a write to ${key} was reported as ${outcome}, but was ${actual}`);
+    }
+  }
+
+  #checkConditions({ expected, outcome }: Conditions, changes: readonly Change[]): void {
+    const end = typeof outcome === 'number' ? outcome : Infinity;
+    const changed = expected.flatMap(({ key, revision }, i) =>
+      changes.some((one) => one.key === key && one.revision > revision && one.revision < end)
+        ? i
+        : [],
+    );
+    if (typeof outcome === 'number') {
+      if (changed.length > 0)
+        this.report(1, `the transaction at ${outcome} has ignored a condition`);
+    } else if (outcome.length === 0 || !outcome.every((i) => changed.includes(i))) {
+      this.report(1, `a transaction names [${outcome.join()}] as failed, of [${changed.join()}]`);
     }
   }
 

@@ -13,6 +13,7 @@ export type Job = (client: ServiceClient, history: History) => Promise<void>;
 export const REGISTERS = ['app/r/1', 'app/r/2'];
 export const LIMITED_PREFIX = 'app/limited/';
 export const LONG_TTL = 86_400;
+const ACCOUNTS = 3;
 const CREATE = { 'if-none-match': '*' };
 
 const isSuccess = ({ status }: Result): boolean => status >= 200 && status < 400;
@@ -77,6 +78,27 @@ export const putJson: Job = async (client, history) => {
   end({ type: 'write', value: write.value }, write.outcome !== 'unknown');
 };
 
+/** Replaces two of three keys if neither has changed. */
+export const transfer: Job = async (client, history) => {
+  const first = client.random.below(ACCOUNTS);
+  const writes = [first, first + 1].map((i) => history.newWrite(`app/accounts/${i % ACCOUNTS}`));
+  const expected = [];
+  for (const { key } of writes) {
+    const { etag } = await client.repeat({ method: 'GET', path: `/api/keys/${key}` });
+    expected.push({ key, revision: etag });
+  }
+  const body = JSON.stringify({
+    if: expected.map(({ key, revision }) => ({ key, revision: revision || null })),
+    put: writes.map(({ key, value }) => ({ key, value })),
+  });
+  const result = await client.write({ method: 'POST', path: '/api/txn', body });
+  for (const write of writes) settle(write, result);
+  if (!isSuccess(result) && result.status !== 412) return;
+  history.seen.add(`transfer ${result.status}`);
+  const outcome = result.etag || (JSON.parse(result.text) as { failed: number[] }).failed;
+  history.conditions.push({ expected, outcome });
+};
+
 export function useRpc(rpc: Client): Job {
   return async ({ random }, history) => {
     const write = history.newWrite(random.pick(REGISTERS));
@@ -111,25 +133,26 @@ export const putCarelessly: Job = async (client, history) => {
 async function writeUnderLock(
   client: ServiceClient,
   history: History,
-  key: string,
+  { name, key }: HeldLock,
   token: number,
 ): Promise<boolean> {
   const write = history.newWrite(fencedKey(key, token));
-  const query = `?lock=${key}@${token}`;
+  const query = `?lock=${client.random.pick([name, key])}@${token}`;
   const headers = client.random.pick([{}, { 'if-none-match': '"1", W/"1"' }]);
-  const isDelete = client.random.chance(0.3);
-  const result = await client.write(
-    isDelete
-      ? { method: 'DELETE', path: `/api/keys/${write.key}${query}`, headers }
-      : putOf(write, query, headers),
-  );
-  if (!isDelete) settle(write, result);
+  const body = JSON.stringify({ put: [{ key: write.key, value: write.value }] });
+  const request = client.random.pick<Request>([
+    { method: 'DELETE', path: `/api/keys/${write.key}${query}`, headers },
+    { method: 'POST', path: `/api/txn${query}`, body },
+    putOf(write, query, headers),
+  ]);
+  const result = await client.write(request);
+  if (request.method !== 'DELETE') settle(write, result);
   if (isSuccess(result)) history.seen.add('fenced');
   return result.code !== 'lock-lost';
 }
 
-/** The requests of a holder. `key` is the one for `?lock=`. */
-interface HeldLock extends Pick<Hold, 'name' | 'kind'> {
+/** The requests of a holder. Both `name` and `key` are valid in `?lock=`. */
+interface HeldLock extends Pick<Hold, 'name'> {
   readonly key: string;
   readonly renew: Request;
   release(): Promise<unknown>;
@@ -139,17 +162,17 @@ async function useLock(
   client: ServiceClient,
   history: History,
   acquired: Result,
-  { name, kind, key, ...lock }: HeldLock,
+  lock: HeldLock,
 ): Promise<void> {
   const endOf = ({ sentMs, headers }: Result): number =>
     sentMs + 1_000 * (Number(headers['conclave-ttl']) || 2);
   const token = Number(acquired.headers['conclave-fencing-token']);
-  const hold = { name, kind, token, fromMs: performance.now(), toMs: endOf(acquired) };
+  const hold = { name: lock.name, token, fromMs: performance.now(), toMs: endOf(acquired) };
   history.holds.push(hold);
-  history.seen.add(`${name} as ${kind}`);
+  history.seen.add(lock.name);
   for (const pauseMs of [0, client.random.pick([10, 300, 2_600])]) {
     await pause(pauseMs);
-    if (!(await writeUnderLock(client, history, key, token)) && performance.now() < hold.toMs)
+    if (!(await writeUnderLock(client, history, lock, token)) && performance.now() < hold.toMs)
       history.report(2, `the holder with token ${token} could not write within its TTL`);
   }
   const renewal = await client.repeat(lock.renew);
@@ -157,7 +180,7 @@ async function useLock(
   if (client.random.chance(0.2)) return;
   hold.toMs = Math.min(hold.toMs, performance.now());
   await lock.release();
-  await writeUnderLock(client, history, key, token);
+  await writeUnderLock(client, history, lock, token);
 }
 
 /** A lock that is a single key. */
@@ -170,7 +193,6 @@ export function holdKey(key: string): Job {
     const headers = { 'if-match': `"${created.etag}"` };
     await useLock(client, history, created, {
       name: key,
-      kind: 'key',
       key,
       renew: { method: 'POST', path: `/api/renew/${key}`, headers },
       release: () => client.write({ method: 'DELETE', path: `/api/keys/${key}`, headers }),
@@ -196,7 +218,6 @@ export function holdLock(name: string): Job {
     const own = `${path}&token=${String(result.headers['conclave-fencing-token'])}`;
     await useLock(client, history, result, {
       name,
-      kind: 'queue',
       key: `${name}/${id}`,
       renew: { method: 'POST', path: own },
       release: () => client.repeat({ method: 'DELETE', path: own }),
@@ -210,6 +231,16 @@ export const register: Job = async (client, history) => {
   const write = history.newWrite(random.pick(['app/services/', LIMITED_PREFIX]) + random.below(3));
   if (random.chance(0.25))
     return void (await client.write({ method: 'DELETE', path: `/api/keys/${write.key}` }));
+  if (random.chance(0.15)) {
+    const { key, value } = write;
+    const txn = random.pick([{ put: [{ key, value }] }, { delete: [{ prefix: key }] }]);
+    const result = await client.write({
+      method: 'POST',
+      path: '/api/txn',
+      body: JSON.stringify(txn),
+    });
+    return 'put' in txn ? settle(write, result) : undefined;
+  }
   const request = putOf(
     write,
     random.chance(0.85) ? `?ttl=${LONG_TTL}` : '',

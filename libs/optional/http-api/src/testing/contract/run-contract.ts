@@ -48,6 +48,8 @@ export async function runContract(
     register,
     list,
     jobs.listLevel,
+    jobs.transfer,
+    jobs.transfer,
   ];
   mixed.push(...site.rpcClients.map(jobs.useRpc), ...options.extraJobs);
   const following = subscribers.map(({ follow }) => [follow]);
@@ -55,7 +57,10 @@ export async function runContract(
     ...following,
     ...Array<jobs.Job[]>(3).fill([jobs.holdKey('app/lock')]),
     ...Array<jobs.Job[]>(3).fill([jobs.holdLock('app/queue')]),
-    ...Array<jobs.Job[]>(2).fill([jobs.holdLock('app/mixed'), jobs.holdKey('app/mixed')]),
+    ...Array<jobs.Job[]>(2).fill([
+      jobs.holdLock('app/queue/nested'),
+      jobs.holdKey('app/queue/key'),
+    ]),
     ...Array<jobs.Job[]>(CLIENTS).fill(mixed),
   ];
 
