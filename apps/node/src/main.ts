@@ -1,5 +1,5 @@
 /** The entry point of `conclave-node`. */
-import { existsSync, writeSync } from 'node:fs';
+import { existsSync, rmSync, writeSync } from 'node:fs';
 import { type Tracer, hideSecrets } from '@conclave/base';
 import {
   type ProcessLifecycle,
@@ -25,6 +25,7 @@ import {
   startExport,
 } from './features.js';
 import { loadInImage } from './image-layout.js';
+import { type Load, isThrowaway, throwawayLoader } from './throwaway.js';
 
 /**
  * Set by the bundler. If it is false, metrics and traces are disabled so that their cost can be
@@ -91,19 +92,36 @@ async function start(
     : runMember(config, lifecycle, tracer, hooks);
 }
 
-enableNativeCrc32c();
-if (!runAsBackupWorker()) {
+/** Prints the URL once the member serves. */
+const startThrowaway: typeof start = async (config, lifecycle, tracer) => {
+  const remove = (): void => rmSync(config.dataDir, { recursive: true, force: true });
+  lifecycle.onShutdown(() => Promise.resolve(remove()));
+  await start(config, lifecycle, tracer).catch((error: unknown) => {
+    remove();
+    throw error;
+  });
+  writeSync(1, `${config.advertiseClientURLs[0]}\n`);
+};
+
+const loadWithEnvironment: Load<ProgramConfig> = (args, environment) =>
+  loadInImage(args, composeEnvironment(args, environment), (env) => loadConfig(args, env));
+
+function run(load: Load<ProgramConfig>, startMember: typeof start): void {
   runService<ProgramConfig>({
     program: 'conclave-node',
     nameOf: (config) => config.name,
-    load: (args, environment) =>
-      loadInImage(args, composeEnvironment(args, environment), (env) => loadConfig(args, env)),
+    load,
     show: (what) => (what === 'version' ? versionText() : usage(FLAG_GROUPS, what)),
     stopMsMax: () => STOP_MS_MAX,
     catalogue: NODE_CATALOGUE,
     isSilent: !CONCLAVE_TELEMETRY,
     startExport,
     tracingOf: (config) => config.tracing,
-    start,
+    start: startMember,
   });
 }
+
+enableNativeCrc32c();
+if (isThrowaway(process.argv))
+  void throwawayLoader<ProgramConfig>(loadConfig).then((load) => run(load, startThrowaway));
+else if (!runAsBackupWorker()) run(loadWithEnvironment, start);

@@ -171,7 +171,8 @@ const CONFIG_FILE = defineFlags([
 export function usage(groups: readonly FlagGroup[], level: HelpLevel): string {
   const help: ServerHelp = {
     program: FLAG_TABLE.program,
-    summary: 'Start a member of a Conclave cluster.',
+    summary:
+      'Start a member of a Conclave cluster. For tests, --throwaway starts one with temporary data, and prints its URL.',
     variableExample: '--data-dir is CONCLAVE_DATA_DIR or ETCD_DATA_DIR',
     common: COMMON_FLAGS,
     groups: [...groups, ['Configuration file', CONFIG_FILE]],
