@@ -60,8 +60,11 @@ export class Results {
 }
 
 /** Runs an HTTP exchange, which must end when the signal aborts. */
-async function withDeadline(exchange: (signal: AbortSignal) => Promise<void>): Promise<void> {
-  const signal = AbortSignal.timeout(DEADLINE_MS);
+async function withDeadline(
+  deadlineMs: number,
+  exchange: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const signal = AbortSignal.timeout(deadlineMs);
   await exchange(signal).catch((error: unknown) => {
     throw signal.aborted ? new Error('DeadlineExceeded') : error;
   });
@@ -99,8 +102,8 @@ export class LoadClient {
   websocket<Q, R>(method: MethodDescriptor<Q, R>, fields: Partial<Q>): Promise<R> {
     this.#sdk ??= new Client({
       endpoints: this.url.replace('http', 'ws'),
-      timeoutMs: DEADLINE_MS,
-      dialTimeoutMs: DEADLINE_MS,
+      timeoutMs: this.deadlineMs,
+      dialTimeoutMs: this.deadlineMs,
       maxAttemptsPerEndpoint: 1,
     });
     return this.#sdk.request(method, fields);
@@ -110,7 +113,7 @@ export class LoadClient {
   http(method: string, path: string, body: Uint8Array | string = ''): Promise<void> {
     const isForm = path.startsWith('/v2/');
     const headers = isForm ? { 'content-type': 'application/x-www-form-urlencoded' } : {};
-    return withDeadline(async (signal) => {
+    return withDeadline(this.deadlineMs, async (signal) => {
       const sent = request(this.url + path, { method, headers, signal, agent: this.#agent });
       // A refusal can arrive before the body has been sent, and the rest of it can then fail.
       sent.on('socket', (socket) => socket.off('error', ignore).on('error', ignore));
@@ -133,7 +136,7 @@ export class LoadClient {
     const frame = Buffer.concat([Buffer.alloc(5), encode(method, fields)]);
     frame.writeUInt32BE(frame.length - 5, 1);
     const headers = { ':method': 'POST', ':path': method.path, 'content-type': 'application/grpc' };
-    return withDeadline(async (signal) => {
+    return withDeadline(this.deadlineMs, async (signal) => {
       const stream = session.request({ ...headers, te: 'trailers' }, { signal });
       let last: IncomingHttpHeaders = {};
       for (const event of ['response', 'trailers']) stream.on(event, (found) => (last = found));
@@ -154,7 +157,7 @@ export class LoadClient {
     { events = 0, delayMs = 0, metadata = new Map() as Metadata } = {},
   ): Promise<void> {
     const { path, response } = WatchService.watch;
-    const timeout = events > 0 ? { timeoutMs: DEADLINE_MS } : {};
+    const timeout = events > 0 ? { timeoutMs: this.deadlineMs } : {};
     const stream = this.grpc.stream(path, { metadata, ...timeout });
     for (const fields of watchers) {
       const createRequest = WatchCreateRequest.create(fields);

@@ -20,6 +20,7 @@ const OPERATOR_DEADLINE_MS = 120_000;
 const RECOVERY_SECONDS = 20;
 /** The history is compacted once earlier phases have added this much, long before it raises the alarm. */
 const EXCESS_FULLNESS_MAX = 0.03;
+const PATIENT_CLIENTS = 16;
 const ERRORS_SHOWN = 4;
 const ROOT_USER = { name: 'root', password: 'root' };
 
@@ -62,8 +63,11 @@ export class MemoryRun {
           const { containers } = this;
           const server = containers[path];
           const clients = times(CLIENTS, () => this.#connect(server));
-          const load = { containers, server, clients, operator, mix: this.#mix, random, results };
-          return this.#runPhase(phase, load, notes);
+          const patientClients = times(PATIENT_CLIENTS, () =>
+            this.#connect(server, OPERATOR_DEADLINE_MS),
+          );
+          const load = { containers, server, clients, patientClients, operator, random, results };
+          return this.#runPhase(phase, { ...load, mix: this.#mix }, notes);
         });
       }
     }
@@ -92,7 +96,7 @@ export class MemoryRun {
     } finally {
       await bystander.stop();
     }
-    for (const client of [...load.clients, ...holders]) client.close();
+    for (const client of [...load.clients, ...load.patientClients, ...holders]) client.close();
     assert.ok(results.counts.ok > 0, 'no request succeeded');
     await this.#disableAuth(operator);
     for (const one of containers.servers) await this.#checkService(this.#connect(one));

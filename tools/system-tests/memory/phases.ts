@@ -34,6 +34,8 @@ export interface Load {
   /** The member or gateway that receives the load. */
   readonly server: Server;
   readonly clients: readonly LoadClient[];
+  /** A few clients with a long deadline. */
+  readonly patientClients: readonly LoadClient[];
   /** A client of the member with a long deadline. Its requests must succeed. */
   readonly operator: LoadClient;
   readonly mix: StoredMix;
@@ -177,11 +179,12 @@ function listRequest(i: number, random: Random): Partial<RangeRequest> {
   return { ...under('list'), limit: LISTED_KEYS - i, ...(random.chance(0.05) && sorted) };
 }
 
-/** The lists of all clients share the CPU and may all time out, so a few that can finish go first. */
+/** The lists of all clients share the CPU and may all time out, so a few that must finish go first. */
 const lists = (list: Request): Phase => ({
   store: storeList,
   async run(load) {
-    await burst({ ...load, clients: load.clients.slice(0, 16) }, 1, list);
+    await burst({ ...load, clients: load.patientClients }, 1, list);
+    assert.equal(load.results.counts['timed out'], 0, 'a list with a long deadline has timed out');
     await burst(load, 1, list);
   },
 });
