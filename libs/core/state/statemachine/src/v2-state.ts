@@ -13,7 +13,7 @@ import { RowKind, V2_HEAD_KEY } from './persistence/rows.js';
 
 export interface V2State {
   readonly footprint: Footprint;
-  /** The part of the retained events that `footprint` omits. */
+  /** The retained events, which `footprint` omits. */
   readonly historyBytes: number;
   /** Does a slice of the work of `apply` ahead, without changing the state. Returns true when done. */
   prepare(request: V2Request): boolean;

@@ -1,5 +1,5 @@
-import { decodeUtf8 } from '@conclave/base';
-import { fixedMemory } from '@conclave/memory';
+import { decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { fixedMemory, residentBytes } from '@conclave/memory';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { V2Request, V2Response, V2Service, EtcdError } from '@conclave/wire';
 import { Bench, type TestCall } from '../../../../core/server/api/src/testing/bench.js';
@@ -71,6 +71,28 @@ test('large events must fit into memory, and small writes and deletes always do'
   // Newer events displace the large ones.
   for (let i = 0; i < 1_000; i++) expect(status('', '/b')).toBe('0 ');
   expect([status(large), bench.api.ledger.setAsideBytes]).toEqual(['0 ', 0]);
+});
+
+test('data that is stored later leaves room for large events, and deleting it frees that too', () => {
+  /** Returns the number of keys that fit. */
+  const fill = (events: number) => {
+    const bench = new Bench({ memoryHost: fixedMemory({ heapBytes: Infinity, totalBytes: 1e6 }) });
+    bench.replica.raiseFeature(FEATURE_SUPPORTED);
+    for (let i = 0; i < events; i++)
+      bench.ok(DO, { method: 'PUT', path: '/a', val: 'v'.repeat(20_000) });
+    bench.ok(DO, { method: 'DELETE', path: '/a' });
+    const { machine } = bench.replica;
+    const emptyBytes = residentBytes(machine.footprint);
+    const key = (i: number) => encodeUtf8(String(i).padEnd(1_000));
+    let keys = 0;
+    while (bench.status('/etcdserverpb.KV/Put', { key: key(keys) }) === '0 ') keys++;
+    const totalBytes = residentBytes(machine.footprint) + residentBytes(machine.boundedFootprint);
+    return { keys, emptyBytes, totalBytes };
+  };
+  const [without, withEvents] = [fill(0), fill(10)];
+  expect(withEvents.totalBytes).toBeLessThan(1e6);
+  expect(withEvents.keys).toBeLessThan(0.7 * without.keys);
+  expect(withEvents.emptyBytes).toBeLessThanOrEqual(2 * without.emptyBytes);
 });
 
 test('measures a TTL with the clock of the member instead of the caller', () => {

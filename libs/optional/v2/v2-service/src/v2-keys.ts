@@ -9,14 +9,12 @@ import { restoreV2Event, restoreV2Head, restoreV2Node, takeV2Ops, v2Rows } from 
 export class V2Keys implements V2State {
   readonly store = new V2Store();
 
-  /** No request empties the window of events, so it counts only as far as deleting keys can undo that. */
   get footprint(): Footprint {
-    const { heapBytes } = this.store.tree;
-    return { heapBytes, nativeBytes: Math.min(heapBytes, this.store.window.bytes) };
+    return { heapBytes: this.store.tree.heapBytes, nativeBytes: 0 };
   }
 
   get historyBytes(): number {
-    return Math.max(0, this.store.window.bytes - this.store.tree.heapBytes);
+    return this.store.window.bytes;
   }
 
   prepare(request: V2Request): boolean {
