@@ -108,18 +108,21 @@ function wideTxn(i: number, random: Random): TxnRequest {
   });
 }
 
-/** Omits the wrappers of one-of fields and the default values, and encodes bytes. */
-function toJson(message: unknown): string {
-  return JSON.stringify(message, function (this: Record<string, unknown>, name: string) {
-    const value = this[name];
-    if (value instanceof Uint8Array) return value.length > 0 ? base64(value) : undefined;
-    if (typeof value !== 'object' || value === null)
-      return (name !== '$case' && value) || undefined;
-    if (Array.isArray(value)) return value;
-    const { request, targetUnion, ...rest } = value as Record<string, object>;
-    return { ...rest, ...request, ...targetUnion };
-  });
+/**
+ * Omits the wrappers of one-of fields and the default values, and encodes bytes. A replacer would come after
+ * `Buffer.toJSON`, which blocks this process for so long that the bystander loses its lease.
+ */
+function jsonValue(value: unknown): unknown {
+  if (value instanceof Uint8Array) return value.length > 0 ? base64(value) : undefined;
+  if (typeof value !== 'object' || value === null) return value || undefined;
+  if (Array.isArray(value)) return value.map(jsonValue);
+  const { request, targetUnion, ...rest } = value as Record<string, object>;
+  const fields = Object.entries({ ...rest, ...request, ...targetUnion });
+  const named = fields.filter(([name]) => name !== '$case');
+  return Object.fromEntries(named.map(([name, one]) => [name, jsonValue(one)]));
 }
+
+const toJson = (message: unknown): string => JSON.stringify(jsonValue(message));
 
 const WRITES: Record<string, Phase> = {
   'puts-grpc': bursts(1, (client, i) =>
