@@ -1,94 +1,66 @@
-# A client of Conclave's plain HTTP API, for POSIX shells. It needs curl 7.84 or later.
-# It reads ENDPOINTS, LOGIN, CA_FILE, CERT_FILE and KEY_FILE.
+# A client of Conclave's plain HTTP API, for POSIX shells. It needs curl 7.84 or later. Without Linux's /proc,
+# it also needs perl and ps. It reads ENDPOINTS, LOGIN, CA_FILE, CERT_FILE and KEY_FILE.
+#
+# Times are hundredths of a second on a monotonic clock.
 # shellcheck shell=sh disable=SC2034 # The caller reads the results.
 
+# conclave_encode TEXT prints a key, a prefix or a name for use as a parameter: keys?key=...
+conclave_encode() { printf %s "$1" | od -An -v -tx1 | tr -d ' \n' | sed 's/../%&/g'; }
+
 # conclave_send ROUTE [CURL-FLAGS] tries the endpoints in turn until one gives a final status, for about
-# retry_seconds. It sets status, etag, event_id and body, and fails unless the status is 2xx, 404 or 412.
+# retry_seconds. It sets status, etag, event_id and body. Its exit status is 0 after 2xx or if the key does
+# not exist, 1 if a condition has failed, and 2 after any other error, which it prints.
 conclave_send() {
-  delay_max=2 deadline=$(($(date +%s) + ${retry_seconds:-60}))
-  while :; do
-    for _ in $(conclave_endpoints); do
-      conclave_attempt "$@" || continue
-      case $status in 2?? | 404 | 412) return 0 ;; *) return 1 ;; esac
-    done
-    [ "$(date +%s)" -lt "$deadline" ] || return 1
-    # The delay grows, and is random so that clients do not retry together.
-    sleep $((1 + $(od -An -N1 -tu1 /dev/urandom) % delay_max))
-    delay_max=$((delay_max < 4 ? delay_max + 1 : 4))
-  done
+  conclave_retry "$@"
+  conclave_result
 }
 
-conclave_endpoints() { echo "${ENDPOINTS:-http://127.0.0.1:2379}" | tr , ' '; }
-
-# conclave_attempt ROUTE [CURL-FLAGS] sends a request once. It fails if the status is not final, and the next
-# attempt then goes to another endpoint.
-conclave_attempt() {
-  route=$1
-  shift
-  endpoint=$(conclave_endpoints | awk -v n="${conclave_failures:-0}" '{ print $(n % NF + 1) }')
-  case ${CA_FILE:-}${CERT_FILE:-}:$endpoint in
-    :* | *:https://*) ;;
-    *)
-      if [ -n "${LOGIN:-}" ] || [ "$endpoint" != "${endpoint#*@}" ]; then
-        status=400 etag='' event_id='' conclave_granted='' conclave_held=''
-        body='an endpoint would receive the password without TLS; use https URLs in ENDPOINTS, or unset CA_FILE and CERT_FILE'
-        echo "$body" >&2
-        return 0
-      fi
-      ;;
-  esac
-  # The password goes through standard input, so that ps does not show it.
-  body=$(printf %s "${LOGIN:-}" | sed 's/[\\"]/\\&/g; s/.*/user = "&"/' |
-    curl -sS -K - -m 10 ${CA_FILE:+--cacert "$CA_FILE"} ${CERT_FILE:+--cert "$CERT_FILE" --key "$KEY_FILE"} \
-      -w '|%{http_code}|%header{etag}|%header{conclave-event-id}|%header{conclave-ttl}|%header{conclave-lock}' \
-      "$@" "${endpoint%/}/api/$route") || body='no response|000||||'
-  conclave_held=${body##*|} body=${body%|*}
-  conclave_granted=${body##*|} body=${body%|*}
-  event_id=${body##*|} body=${body%|*}
-  etag=${body##*|} body=${body%|*}
-  status=${body##*|} body=${body%|*}
-  case $status in
-    501 | 507) ;;
-    000 | 408 | 429 | 5??)
-      conclave_failures=$((${conclave_failures:-0} + 1))
-      return 1
-      ;;
-  esac
-}
-
-# conclave_write ROUTE CURL-FLAGS sends a PUT or DELETE with an ID, so that it is applied at most once.
-# If it fails, the write may have been applied.
+# conclave_write ROUTE CURL-FLAGS is conclave_send with an ID, so that the request is applied at most once.
+# After the exit status 2, it may have been applied, unless the code in the body is lock-lost.
 conclave_write() {
-  for _ in 1 2 3; do
-    # No cluster accepts this ID, and no key has this ETag. The rejection contains the cluster's time.
-    conclave_send keys/time -X DELETE -H 'Write-Id: ffffffff-ffff-7fff-bfff-ffffffffffff' -H 'If-Match: "1"' || :
-    case $body in *'"writeIdTime":'*) now=${body##*:} ;; *) return 1 ;; esac
-    write_id=$(printf '%012x%s' "${now%%[!0-9]*}" "$(od -An -N9 -tx1 /dev/urandom | tr -d ' ')" |
-      sed -E 's/(.{8})(.{4})(.{3})(.{3})/\1-\2-7\3-8\4-/')
-    conclave_send "$@" -H "Write-Id: $write_id" && return
-    case $body in *'"not-applied"'*) ;; *) return 1 ;; esac
-  done
-  return 1
+  conclave_retry_write "$@"
+  conclave_result
 }
 
-# conclave_register KEY VALUE keeps a key until SIGINT or SIGTERM, and then deletes it.
+# conclave_leader NAME prints the value of a leader or a lock's holder. Its exit status is 1 if there is none,
+# and 2 after an error.
+conclave_leader() {
+  conclave_send "locks?key=$(conclave_encode "$1")" || return 2
+  [ "$status" = 200 ] && printf '%s\n' "$body"
+}
+
+# conclave_register KEY VALUE keeps a key until SIGHUP, SIGINT, SIGQUIT or SIGTERM, and then deletes it. It
+# fails with 2 if the first write is rejected, or if the user is denied later. Processes that register the same
+# key and value share it, and only the last to write it deletes it.
 conclave_register() {
-  own='' is_stopping=''
-  trap 'is_stopping=1 deadline=0 retry_seconds=3' INT TERM
-  while [ -z "$is_stopping" ]; do
-    if [ -n "$own" ] && conclave_send "renew/$1" -X POST -H "If-Match: $own" && [ "$status" = 204 ]; then :
-    elif conclave_write "keys/$1?ttl=30" -X PUT --data-raw "$2"; then own=$etag
-    else printf 'cannot register: %s\n' "$body" >&2
-    fi
-    sleep 3
+  conclave_key="?key=$(conclave_encode "$1")" conclave_written='' conclave_renewing='' conclave_exit=0
+  conclave_trap
+  while [ -z "$conclave_signal" ]; do
+    if [ -z "$conclave_written" ]; then conclave_put_registration "$2"; else conclave_refresh "$2"; fi
+    case $status in
+      2?? | 412) ;;
+      *)
+        [ -z "$conclave_signal" ] || break
+        conclave_report "cannot register $1"
+        if conclave_is_code unauthenticated || conclave_is_code permission-denied ||
+          { [ -z "$conclave_written" ] && conclave_is_final; }; then
+          conclave_exit=2
+          break
+        fi
+        ;;
+    esac
+    conclave_sleep 300
   done
-  [ -z "$own" ] || conclave_send "keys/$1" -X DELETE -H "If-Match: $own"
+  [ -z "$conclave_written" ] || conclave_clean_up "keys$conclave_key" -H "If-Match: $conclave_written"
+  conclave_untrap
+  return "$conclave_exit"
 }
 
 # conclave_lock NAME COMMAND... waits for a lock, holds it while COMMAND runs, and returns its exit status.
-# COMMAND, which can be a function, gets CONCLAVE_LOCK for "?lock=", and SIGTERM if the lock may be lost.
-# SIGINT and SIGTERM end the wait or the command, and the traps for both are reset afterward. The TTL is
-# lock_ttl, by default 30 seconds.
+# COMMAND, which can be a function, gets CONCLAVE_LOCK for "?lock=". The TTL is lock_ttl, by default 30 seconds.
+#
+# If the lock may be lost, or after SIGHUP, SIGINT, SIGQUIT or SIGTERM, all processes of COMMAND get SIGTERM and
+# later SIGKILL, and the exit status is not 0. The traps for these signals are reset afterward.
 conclave_lock() {
   conclave_name=$1
   shift
@@ -97,100 +69,317 @@ conclave_lock() {
 
 # conclave_campaign NAME VALUE COMMAND... is conclave_lock with a value. The default is HOST:PID.
 conclave_campaign() {
-  conclave_name=$1 conclave_value=${2:-$(uname -n):$$} conclave_ttl=${lock_ttl:-30} conclave_job='' conclave_exit=1
+  conclave_ttl=${lock_ttl:-30}
+  case $#:$conclave_ttl in
+    [012]:*) echo 'conclave: a lock needs a name and a command' >&2 && return 1 ;;
+    *:[0-4] | *:0* | *:*[!0-9]*) echo "lock_ttl must be at least 5, got $conclave_ttl" >&2 && return 1 ;;
+  esac
+  conclave_name=$1 conclave_value=${2:-$(uname -n):$$} conclave_id=$(conclave_random 16) conclave_exit=1
   shift 2
-  # Times are whole seconds, and rounding can cost three of them.
-  if ! [ "$conclave_ttl" -ge 5 ]; then
-    echo "lock_ttl must be at least 5, got $conclave_ttl" >&2
-    return 1
-  fi
-  conclave_route="$(conclave_route_of "$conclave_name")&id=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')"
-  conclave_signal=''
-  trap 'conclave_signal=130' INT
-  trap 'conclave_signal=143' TERM
+  conclave_route="locks?key=$(conclave_encode "$conclave_name")&id=$conclave_id"
+  # A frozen server may take this long, and the command has that long between SIGTERM and SIGKILL.
+  conclave_timeout=$((conclave_ttl < 50 ? conclave_ttl * 20 : 1000)) conclave_grace=$((conclave_ttl * 100 / 6))
+  conclave_trap
   if conclave_acquire; then
     conclave_route="$conclave_route&token=${conclave_held##*@}"
-    # A background command would otherwise read /dev/null.
-    { CONCLAVE_LOCK=$conclave_held "$@" <&9 9<&- & } 9<&0
-    conclave_job=$!
-    conclave_hold >/dev/null &
-    # A signal interrupts wait. The lock is held until the command has ended.
-    while :; do
-      [ -z "$conclave_signal" ] || kill "$conclave_job" 2>/dev/null || :
-      wait "$conclave_job" && conclave_exit=0 || conclave_exit=$?
-      kill -0 "$conclave_job" 2>/dev/null || break
-    done
+    conclave_run "$@"
   fi
-  # This also leaves the queue.
-  (retry_seconds=5 && conclave_send "$conclave_route" -X DELETE -m 3) || :
-  trap - INT TERM
-  return "${conclave_signal:-$conclave_exit}"
+  conclave_clean_up "$conclave_route" # This also leaves the queue.
+  conclave_exit=${conclave_signal:-$conclave_exit}
+  conclave_untrap
+  return "$conclave_exit"
 }
 
-# conclave_leader NAME prints the value of a leader or a lock's holder. Its exit status is 1 if there is none,
-# and 2 after an error.
-conclave_leader() {
-  conclave_send "$(conclave_route_of "$1")" || :
-  case $status:$body in
-    200:*) printf '%s\n' "$body" ;;
-    404:*'"key-not-found"'*) return 1 ;;
-    *) printf 'cannot read the leader of %s: %s\n' "$1" "$body" >&2 && return 2 ;;
+# The rest of this file is internal. First, requests.
+
+conclave_retry() {
+  conclave_clock
+  conclave_deadline=$((conclave_now + ${retry_seconds:-60} * 100)) conclave_delay=50
+  while :; do
+    for _ in $(conclave_endpoints); do
+      if conclave_attempt "$@" || [ -n "${conclave_signal:-}" ]; then return 0; fi
+    done
+    conclave_clock
+    [ "$conclave_now" -lt "$conclave_deadline" ] || return 0
+    # The delay grows, and is random so that clients do not retry together.
+    conclave_sleep $((conclave_delay + 0x$(conclave_random 1) % conclave_delay))
+    conclave_delay=$((conclave_delay < 200 ? conclave_delay * 2 : 200))
+  done
+}
+
+conclave_retry_write() {
+  for _ in 1 2 3; do
+    # No cluster accepts this ID, and no key has this ETag. The rejection contains the cluster's time.
+    conclave_retry keys/time -X DELETE -H 'Write-Id: ffffffff-ffff-7fff-bfff-ffffffffffff' -H 'If-Match: "1"'
+    case $status:$body in
+      *'"writeIdTime":'*) conclave_time=${body##*'"writeIdTime":'} ;;
+      2??:* | 404:*'"key-not-found"'* | 412:*)
+        status=000 body="the response lacks the cluster's time; check the URL, and any proxy in between"
+        return 0
+        ;;
+      *) return 0 ;;
+    esac
+    conclave_retry "$@" -H "Write-Id: $(printf '%012x%s' "${conclave_time%%[!0-9]*}" "$(conclave_random 9)" |
+      sed -E 's/(.{8})(.{4})(.{3})(.{3})/\1-\2-7\3-8\4-/')"
+    conclave_is_code not-applied || return 0
+  done
+}
+
+# conclave_attempt ROUTE [CURL-FLAGS] sends a request once. It fails if the status is not final, and the next
+# attempt then goes to another endpoint.
+conclave_attempt() {
+  # curl would drop a # and all that follows it, including the lock.
+  conclave_path=$(printf %s "$1" | LC_ALL=C sed 's/#/%23/g; s/ /%20/g')
+  shift
+  conclave_endpoint=$(conclave_endpoints | awk -v n="${conclave_failures:-0}" '{ print $(n % NF + 1) }')
+  case ${CA_FILE:-}${CERT_FILE:-}:$conclave_endpoint in
+    :* | *:https://*) ;;
+    *)
+      if [ -n "${LOGIN:-}" ] || [ "$conclave_endpoint" != "${conclave_endpoint#*@}" ]; then
+        status=400 etag='' event_id='' conclave_granted='' conclave_held=''
+        body='it would receive the password without TLS; use https URLs in ENDPOINTS, or unset CA_FILE and CERT_FILE'
+        return 0
+      fi
+      ;;
   esac
+  # The password goes through standard input, so that ps does not show it. After a redirect, curl would repeat
+  # a write without its value.
+  body=$(printf %s "${LOGIN:-}" | sed 's/[\\"]/\\&/g; s/.*/user = "&"/' |
+    curl -sS -K - -m 10 --globoff --path-as-is \
+      ${CA_FILE:+--cacert "$CA_FILE"} ${CERT_FILE:+--cert "$CERT_FILE" --key "$KEY_FILE"} \
+      -w '|%{http_code}|%header{etag}|%header{conclave-event-id}|%header{conclave-ttl}|%header{conclave-lock}' \
+      "$@" --no-location "${conclave_endpoint%/}/api/$conclave_path") || body='no response|000||||'
+  conclave_held=${body##*|} body=${body%|*}
+  conclave_granted=${body##*|} body=${body%|*}
+  event_id=${body##*|} body=${body%|*}
+  etag=${body##*|} body=${body%|*}
+  status=${body##*|} body=${body%|*}
+  conclave_is_final && return
+  conclave_failures=$((${conclave_failures:-0} + 1))
+  return 1
 }
 
-conclave_route_of() { printf 'locks?key=%s' "$(printf %s "$1" | od -An -v -tx1 | tr -d ' \n' | sed 's/../%&/g')"; }
+conclave_endpoints() { echo "${ENDPOINTS:-http://127.0.0.1:2379}" | tr , ' '; }
+
+conclave_is_final() { case $status in 501 | 507) ;; 000 | 408 | 429 | 5??) return 1 ;; esac; }
+
+# A result, such as a missing key, needs the API's code, because the status alone may be a proxy's.
+conclave_is_code() { case $status:$body in [45]??:*"\"code\":\"$1\""*) ;; *) return 1 ;; esac; }
+
+conclave_result() {
+  case $status in 2??) return 0 ;; esac
+  if conclave_is_code key-not-found; then return 0; fi
+  if conclave_is_code precondition-failed; then return 1; fi
+  conclave_report 'conclave: the request has failed'
+  return 2
+}
+
+conclave_report() { printf '%s: %s: status %s: %.300s\n' "$1" "${conclave_endpoint##*@}" "$status" "$body" >&2; }
+
+# conclave_clean_up ROUTE [CURL-FLAGS] deletes a lock or a registration, also after a signal.
+conclave_clean_up() { (conclave_signal='' retry_seconds=5 && conclave_retry "$@" -X DELETE -m 3) || :; }
+
+# Time, randomness and signals.
+
+# conclave_clock sets conclave_now.
+conclave_clock() {
+  if [ -r /proc/uptime ]; then
+    IFS=' ' read -r conclave_now _ </proc/uptime
+    # The 1 keeps a leading zero from making the fraction octal.
+    conclave_now=$((${conclave_now%.*} * 100 + 1${conclave_now#*.} - 100))
+  else
+    conclave_now=$(perl -MTime::HiRes=clock_gettime,CLOCK_MONOTONIC -e 'print int 100 * clock_gettime CLOCK_MONOTONIC')
+  fi
+}
+
+conclave_seconds() { printf '%d.%02d' $(($1 / 100)) $(($1 % 100)); }
+
+# A trap interrupts wait, but not a command in the foreground.
+conclave_sleep() {
+  sleep "$(conclave_seconds "$1")" >/dev/null 2>&1 &
+  wait $! || :
+}
+
+conclave_random() { od -An -v -N"$1" -tx1 /dev/urandom | tr -d ' \n'; }
+
+conclave_trap() {
+  conclave_signal=''
+  trap 'conclave_signal=129' HUP
+  trap 'conclave_signal=130' INT
+  trap 'conclave_signal=131' QUIT
+  trap 'conclave_signal=143' TERM
+}
+
+conclave_untrap() {
+  trap - HUP INT QUIT TERM
+  conclave_signal=''
+}
+
+# Registrations.
+
+# conclave_put_registration VALUE [CURL-FLAGS]
+conclave_put_registration() {
+  conclave_retry_write "keys$conclave_key&ttl=30" -X PUT --data-raw "$@"
+  case $status in 2??) conclave_written=$etag conclave_renewing=$etag ;; esac
+}
+
+# conclave_refresh VALUE renews the key whichever process wrote that value, and leaves another value alone.
+conclave_refresh() {
+  if [ -n "$conclave_renewing" ]; then
+    conclave_retry "renew$conclave_key" -X POST -H "If-Match: $conclave_renewing" -m 5
+    if conclave_is_code no-ttl; then
+      conclave_put_registration "$1" -H "If-Match: $conclave_renewing"
+      return 0
+    fi
+    [ "$status" = 412 ] || return 0
+  fi
+  conclave_renewing=''
+  conclave_retry "keys$conclave_key"
+  if conclave_is_code key-not-found; then
+    conclave_put_registration "$1" -H 'If-None-Match: *'
+  elif [ "$status:$body" = "200:$1" ]; then
+    conclave_renewing=$etag
+  fi
+}
+
+# Locks.
 
 # The server keeps the place in the queue for one TTL, and each request resumes there. A wait lasts at most
 # a third of the TTL, which leaves time to move away from a frozen server. It also delays a trap.
 conclave_acquire() {
   conclave_wait=$((conclave_ttl < 30 ? conclave_ttl / 3 : 10))
-  conclave_timeout=$((conclave_ttl < 40 ? conclave_ttl / 4 : 10))
   while [ -z "$conclave_signal" ]; do
-    conclave_sent=$(date +%s)
+    conclave_clock
     if ! conclave_attempt "$conclave_route&ttl=$conclave_ttl&wait=$conclave_wait" -X PUT \
-      --data-raw "$conclave_value" -m $((conclave_wait + conclave_timeout)); then
-      sleep 1
-      continue
+      --data-raw "$conclave_value" -m "$(conclave_seconds $((conclave_wait * 100 + conclave_timeout)))"; then
+      conclave_sleep 50
+    elif [ "$status" = 204 ]; then
+      if [ -z "$conclave_granted" ] || [ -z "$conclave_held" ]; then
+        echo "cannot acquire the lock $conclave_name: a proxy has removed the Conclave- headers" >&2
+        break
+      fi
+      conclave_extend
+      conclave_clock
+      [ -n "$conclave_signal" ] || [ "$conclave_now" -ge "$conclave_stop" ] || return 0
+    elif ! conclave_is_code lock-held && ! conclave_is_code lock-lost; then
+      conclave_report "cannot acquire the lock $conclave_name"
+      break
     fi
-    case $status:$body in
-      204:*)
-        if [ -z "$conclave_granted" ] || [ -z "$conclave_held" ]; then
-          echo "cannot acquire the lock $conclave_name: a proxy has removed the Conclave- headers" >&2
-          break
-        fi
-        # The TTL counts from when the request was sent, and includes the wait.
-        conclave_expiry=$((conclave_sent + conclave_granted - 1))
-        [ -n "$conclave_signal" ] || [ "$(date +%s)" -ge "$conclave_expiry" ] || return 0
-        ;;
-      423:* | 409:*'"lock-lost"'*) ;;
-      *) printf 'cannot acquire the lock %s: %s\n' "$conclave_name" "$body" >&2 && break ;;
-    esac
   done
   return 1
 }
 
-# Renews the lock while the script and the command are alive. No attempt outlasts the TTL.
-conclave_hold() {
-  trap '' TERM # A command that is shutting down still needs its lock.
-  conclave_most=$conclave_ttl conclave_due=$((conclave_ttl * 2 / 3))
-  while kill -0 $$ 2>/dev/null && kill -0 "$conclave_job" 2>/dev/null; do
-    conclave_sent=$(date +%s)
-    conclave_left=$((conclave_expiry - conclave_sent))
-    # If more time seems to be left than is possible, the clock has stepped back. The last attempt may have
-    # taken its whole timeout, and the next is due at once.
-    if [ "$conclave_left" -gt "$conclave_most" ]; then
-      conclave_left=$((conclave_most - conclave_timeout))
-      conclave_left=$((conclave_left < conclave_due ? conclave_left : conclave_due))
-      conclave_expiry=$((conclave_sent + conclave_left))
-    fi
-    [ "$conclave_left" -gt 0 ] || break
-    if [ "$conclave_left" -le "$conclave_due" ] &&
-      conclave_attempt "$conclave_route" -X POST -m $((conclave_left < conclave_timeout ? conclave_left : conclave_timeout)); then
-      [ "$status" = 204 ] || break
-      conclave_expiry=$((conclave_sent + conclave_granted - 1))
-    fi
-    conclave_most=$((conclave_expiry - conclave_sent - 1))
-    [ "$(date +%s)" -ge "$conclave_expiry" ] || sleep 1
+# Sets the times for the next renewal, for SIGTERM and for SIGKILL, which is half a second before the lock can
+# pass. The TTL counts from conclave_now, when the request was sent, and includes any wait.
+conclave_extend() {
+  conclave_due=$((conclave_now + conclave_granted * 100 - conclave_ttl * 75))
+  conclave_kill=$((conclave_now + conclave_granted * 100 - 50))
+  conclave_stop=$((conclave_kill - conclave_grace))
+}
+
+# conclave_run COMMAND... runs the command and the renewals, and sets conclave_exit once both have ended.
+conclave_run() {
+  conclave_owner=$(exec sh -c 'echo "$PPID"') # In a subshell, $$ is another process.
+  # A background command would otherwise read /dev/null.
+  { conclave_start "$@" <&9 9<&- & } 9<&0
+  conclave_job=$!
+  conclave_hold >/dev/null &
+  conclave_holder=$!
+  # Any trap interrupts wait, including the caller's.
+  while [ -z "$conclave_signal" ]; do
+    wait "$conclave_job" && conclave_exit=0 || conclave_exit=$?
+    kill -0 "$conclave_job" 2>/dev/null || break
   done
-  ! kill "$conclave_job" 2>/dev/null || echo "lost the lock $conclave_name" >&2
+  if [ -n "$conclave_signal" ]; then
+    conclave_clock
+    conclave_end_job $((conclave_now + conclave_ttl * 100)) # The renewals continue meanwhile.
+  fi
+  kill -USR1 "$conclave_holder" 2>/dev/null || :
+  while :; do
+    wait "$conclave_holder" || [ $? != 3 ] || [ "$conclave_exit" != 0 ] || conclave_exit=1
+    kill -0 "$conclave_holder" 2>/dev/null || break
+  done
+}
+
+# Marks the command's processes for conclave_job_processes. Programs inherit the variable, and subshells the file.
+conclave_start() {
+  export CONCLAVE_LOCK="$conclave_held" "conclave_job_$conclave_id=1"
+  if [ -r /proc/self/stat ]; then exec 9</proc/self/stat; fi
+  "$@"
+}
+
+# Renews the lock until SIGUSR1. If the lock may be lost or the script has died, it ends the command, and exits
+# with 3. Only lock-lost or the end of the TTL is a loss: any other failure says nothing about the lock.
+conclave_hold() {
+  trap '' HUP INT PIPE QUIT TERM # A command that is shutting down still needs its lock.
+  conclave_is_done=''
+  trap 'conclave_is_done=1' USR1
+  while conclave_clock && conclave_left=$((conclave_stop - conclave_now)) && [ "$conclave_left" -gt 0 ]; do
+    [ -z "$conclave_is_done" ] || exit 0
+    if ! kill -0 "$conclave_owner" 2>/dev/null; then
+      conclave_end_job $((conclave_now + conclave_grace))
+      conclave_clean_up "$conclave_route"
+      exit 3
+    fi
+    if [ "$conclave_now" -ge "$conclave_due" ]; then
+      conclave_attempt "$conclave_route" -X POST \
+        -m "$(conclave_seconds $((conclave_left < conclave_timeout ? conclave_left : conclave_timeout)))" || :
+      if [ "$status" = 204 ] && [ -n "$conclave_granted" ]; then
+        conclave_extend
+      elif conclave_is_code lock-lost; then
+        conclave_kill=$((conclave_now + 100)) # Another client may already hold the lock.
+        break
+      else
+        conclave_due=$((conclave_now + 50))
+      fi
+      continue
+    fi
+    conclave_left=$(((conclave_due < conclave_stop ? conclave_due : conclave_stop) - conclave_now))
+    conclave_sleep $((conclave_left < 100 ? conclave_left : 100))
+  done
+  trap '' USR1
+  conclave_end_job "$conclave_kill"
+  echo "lost the lock $conclave_name" >&2 || :
+  exit 3
+}
+
+# conclave_end_job TIME sends SIGTERM to the command's processes, SIGKILL from TIME on, and waits until none is left.
+conclave_end_job() {
+  conclave_pids=$(conclave_job_processes "$conclave_job")
+  conclave_signal_job TERM
+  while conclave_pids=$(conclave_job_processes "$conclave_pids") && [ -n "$conclave_pids" ]; do
+    conclave_clock
+    [ "$conclave_now" -lt "$1" ] || conclave_signal_job KILL
+    sleep 0.1 || :
+  done
+}
+
+# The caller's IFS may not split at spaces.
+conclave_signal_job() { eval "kill -$1 $conclave_pids" 2>/dev/null || :; }
+
+# conclave_job_processes PIDS prints those that still run, the processes with the command's marks, and all their
+# descendants. A process group would not do: without a terminal, most shells cannot create one for a function,
+# and programs such as timeout leave theirs.
+conclave_job_processes() {
+  {
+    set +ef
+    if [ -r /proc/self/stat ]; then
+      grep -l "conclave_job_$conclave_id=" /proc/[0-9]*/environ
+      find /proc/[0-9]*/fd/9 -prune -exec ls -l {} + | sed -nE "s|.* (/proc/.*) -> /proc/$conclave_job/stat.*|\1|p"
+      cat /proc/[0-9]*/stat | LC_ALL=C sed 's/ (.*) / /'
+    else
+      ps -A -o pid= -o stat= -o ppid=
+    fi
+    :
+  } 2>/dev/null | awk -v known="$1" '
+    BEGIN { for (i = split(known, pids); i > 0; i--) isJob[pids[i]] = 1 }
+    /^\/proc\// { split($0, path, "/"); isJob[path[3]] = 1; next }
+    $2 !~ /^[ZX]/ { parent[$1] = $3 }
+    END {
+      do {
+        added = 0
+        for (pid in parent) if (!(pid in isJob) && (parent[pid] in isJob)) added = isJob[pid] = 1
+      } while (added)
+      for (pid in parent) if (pid in isJob) printf "%s ", pid
+    }'
 }

@@ -1,6 +1,6 @@
 /** The locks and elections of `examples/http/conclave.sh`, next to those of the SDK. */
 import { once } from 'node:events';
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
@@ -45,10 +45,14 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-function start(script: string, ENDPOINTS = cluster.gateways[0]!.clientUrl): TestProcess {
+function start(
+  script: string,
+  ENDPOINTS = cluster.gateways[0]!.clientUrl,
+  command = 'sh',
+): TestProcess {
   const client = join(REPO_ROOT, 'examples/http/conclave.sh');
   const source = `set -eu; . '${client}'; lock_ttl=9; ${script}`;
-  return (shell = new TestProcess('sh', ['-c', source], { ENDPOINTS, no_proxy: '127.0.0.1' }));
+  return (shell = new TestProcess(command, ['-c', source], { ENDPOINTS, no_proxy: '127.0.0.1' }));
 }
 
 test('with a CA, the password goes to no http endpoint', async () => {
@@ -61,13 +65,37 @@ const tickets = (): Promise<number> => admin.kv.count(prefix(`${NAME}/`));
 const isQueued = (): Promise<void> => until('the shell waits', async () => (await tickets()) === 2);
 const isHeld = (): Promise<void> => until('the command runs', () => shell.output.includes('held'));
 
-async function holdAndStepBack(): Promise<void> {
-  const step = join(mkdtempSync(join(cluster.directory, 'clock-')), 'step');
-  start(
-    `date() { [ -e '${step}' ] && s=3600 || s=0; echo $(($(command date +%s) - s)); }; ${HOLD}`,
-  );
-  await isHeld();
-  writeFileSync(step, '');
+/**
+ * A job that is hard to end. It prints the IDs of a child that ignores SIGTERM, of one with its own session and
+ * no environment, of an orphaned program, and of an orphaned subshell. On SIGTERM, it exits with 0.
+ */
+const STUBBORN_JOB = `job() {
+  sh -c 'trap "" TERM; echo "pid $$"; exec sleep 600' &
+  setsid env -i sh -c 'echo "pid $$"; exec sleep 600' 9<&- &
+  (sleep 600 9<&- & echo "pid $!")
+  (while :; do sleep 1 || :; done 2>/dev/null & echo "pid $!")
+  trap 'exit 0' TERM
+  wait
+}`;
+
+const jobPids = (): string[] => shell.output.match(/(?<=^pid )\d+(?=\n)/gm) ?? [];
+
+function isRunning(pid: string): boolean {
+  try {
+    return !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ');
+  } catch {
+    return false;
+  }
+}
+
+/** Returns the job's processes that still run when the next holder has the lock. */
+async function survivorsOf(event: () => unknown, command = 'sh'): Promise<string[]> {
+  start(`${STUBBORN_JOB}; lock_ttl=5; conclave_lock '${NAME}' job`, undefined, command);
+  await until('the job runs', () => jobPids().filter(isRunning).length === 4);
+  const next = admin.lock(NAME, () => jobPids().filter(isRunning));
+  await isQueued();
+  await event();
+  return next;
 }
 
 async function outlastsTtl(): Promise<void> {
@@ -107,33 +135,45 @@ test('SIGTERM removes a waiter from the queue, and stops a holder', async () => 
   expect(await tickets()).toBe(0);
 });
 
-test.each(['deleted', 'not renewed'])('the command is stopped if its lock is %s', async (cause) => {
-  start(HOLD);
-  await isHeld();
-  if (cause === 'deleted') await admin.kv.delete(prefix(`${NAME}/`));
-  else cluster.gateways[0]!.process.kill('SIGSTOP');
-  await until('the loss is reported', () => shell.output.includes(`lost the lock ${NAME}`));
-  cluster.gateways[0]!.process.kill('SIGCONT');
-  expect(await shell.ended).toMatchObject({ code: 143 });
+test('the whole job has ended before a lock that is not renewed passes', async () => {
+  const gateway = cluster.gateways[0]!.process;
+  expect(await survivorsOf(() => gateway.kill('SIGSTOP'))).toEqual([]);
+  gateway.kill('SIGCONT');
+  expect(await shell.ended).toMatchObject({ code: 1 });
+  expect(shell.output).toContain(`lost the lock ${NAME}`);
 });
 
-test.each(['deleted', 'not renewed'])(
-  'a lock that is %s is lost after a clock step',
-  async (cause) => {
-    await holdAndStepBack();
-    if (cause === 'deleted') await admin.kv.delete(NAME);
-    else cluster.gateways[0]!.process.kill('SIGSTOP');
-    await until('the loss is reported', () => shell.output.includes(`lost the lock ${NAME}`));
-  },
-);
-
-test('a holder outlasts its TTL although its clock has stepped back', async () => {
-  await holdAndStepBack();
-  await outlastsTtl();
+test.each([
+  ['SIGHUP', 'bash', 129],
+  ['SIGKILL', 'sh', null],
+] as const)('after %s in %s, the whole job ends before its lock', async (signal, command, code) => {
+  expect(await survivorsOf(() => shell.kill(signal), command)).toEqual([]);
+  expect(await shell.ended).toMatchObject({ code });
 });
 
-test('a holder outlasts its TTL although a gateway is frozen', async () => {
-  start(HOLD, `${cluster.gateways[0]!.clientUrl},${cluster.members[0]!.clientUrl}`);
+test('the whole job ends if its lock is taken away', async () => {
+  await survivorsOf(async () => {
+    const { entries } = await admin.kv.list(prefix(`${NAME}/`));
+    await admin.kv.delete(entries.toSorted((a, b) => a.createRevision - b.createRevision)[0]!.key);
+  });
+  await until('the shell exits', () => shell.child.exitCode !== null);
+  expect(shell.child.exitCode).toBe(1);
+  expect(jobPids().filter(isRunning)).toEqual([]);
+});
+
+test("a job that ends by itself keeps its daemon, and the caller's traps do not end it", async () => {
+  const job = `job() { kill -USR2 $$; sleep 600 >/dev/null 2>&1 & echo "pid $!"; }`;
+  await start(`trap : USR2; ${job}; conclave_lock '${NAME}' job`).ended;
+  const daemons = jobPids().filter(isRunning);
+  for (const pid of daemons) process.kill(Number(pid));
+  expect({ code: shell.exit?.code, daemons: daemons.length }).toEqual({ code: 0, daemons: 1 });
+});
+
+test('a holder outlasts its TTL although a gateway is frozen and the wall clock is unusable', async () => {
+  start(
+    `date() { echo 0; }; ${HOLD}`,
+    `${cluster.gateways[0]!.clientUrl},${cluster.members[0]!.clientUrl}`,
+  );
   await isHeld();
   cluster.gateways[0]!.process.kill('SIGSTOP');
   await outlastsTtl();

@@ -11,7 +11,7 @@ api() {
   for endpoint in $(yes "$(echo "$ENDPOINTS" | tr , ' ')" | head -n 300); do
     reply=$(curl -s -m 8 -u "$LOGIN" --cacert "$CA_FILE" --cert "$CERT_FILE" --key "$KEY_FILE" \
       -w ' %header{conclave-lock} %{http_code}' "$@" "$endpoint/api/$route")
-    case $reply in *' 2'??) echo "${reply% *}" && return ;; *' 4'0[0-7]) break ;; esac
+    case $reply in *' 2'??) echo "${reply% *}" && return ;; *' 40'[0-7]) break ;; esac
     sleep 0.1
   done
   echo "$route: $reply" >&2
