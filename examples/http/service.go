@@ -1,56 +1,66 @@
 // Follows config/, registers itself under services/, and increments a shared counter.
 //
-// Usage: go run service.go conclave.go NAME. See README.md for the variables.
+// Usage: go run service.go NAME, in a module that requires the package. Replace the host in the import
+// with that of your clone. See README.md for the variables.
 package main
 
 import (
 	"context"
 	"fmt"
 	"log"
-	"maps"
 	"os"
 	"os/signal"
-	"slices"
 	"strconv"
 	"syscall"
 	"time"
+
+	"example.com/conclave.git/libs/client/go/conclave"
 )
 
-func printConfig(config map[string]string) {
+func printConfig(config conclave.State) {
 	text := "config"
-	for _, key := range slices.Sorted(maps.Keys(config)) {
-		text += " " + key + "=" + config[key]
+	for key, value := range config.All() {
+		text += " " + key + "=" + value
 	}
 	fmt.Println(text)
 }
 
-func count(ctx context.Context, client *Client) {
-	for ; ctx.Err() == nil; time.Sleep(time.Second) {
-		current := client.Send(ctx, "GET", "keys/counter", "", nil)
-		value, err := strconv.Atoi(current.Body)
-		condition := Headers{"If-Match": current.ETag}
-		if current.Code == "key-not-found" {
-			condition = Headers{"If-None-Match": "*"}
-		} else if err != nil {
-			log.Print("cannot count: ", current.Body)
-			continue
-		}
-		if put := client.Write(ctx, "PUT", "keys/counter", strconv.Itoa(value+1), condition); put.OK() {
-			fmt.Println("count", value+1)
-		} else if put.Status != 412 {
-			log.Print("cannot count: ", put.Body)
-		}
+func increment(value string, exists bool) (string, error) {
+	if !exists {
+		return "1", nil
 	}
+	count, err := strconv.Atoi(value)
+	return strconv.Itoa(count + 1), err
 }
 
 func main() {
-	client, err := NewClient()
+	if len(os.Args) != 2 {
+		log.Fatal("usage: service NAME")
+	}
+	client, err := conclave.NewClient()
 	if err != nil {
 		log.Fatal(err)
 	}
+	defer client.Close()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	go func() { log.Fatal(client.Follow("config/", printConfig)) }()
-	go count(ctx, client)
-	client.Register(ctx, "services/"+os.Args[1], "10.0.0.5:8080")
+
+	go func() {
+		if err := client.Follow(ctx, "config/", printConfig); ctx.Err() == nil {
+			log.Fatal(err)
+		}
+	}()
+	err = client.Register(ctx, "services/"+os.Args[1], "10.0.0.5:8080", 30*time.Second, func(ctx context.Context) error {
+		for ; ctx.Err() == nil; time.Sleep(time.Second) {
+			if count, err := client.Update(ctx, "counter", increment); err == nil {
+				fmt.Println("count", count)
+			} else if ctx.Err() == nil {
+				log.Print("cannot count: ", err)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
 }

@@ -11,6 +11,7 @@ const PROCEDURES = [
   'cluster/administration',
   'docs/autoscaling',
   'docs/examples',
+  'docs/go-guide',
   'docs/http-clients',
   'docs/http-examples',
   'docs/production',

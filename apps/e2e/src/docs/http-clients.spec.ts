@@ -1,6 +1,6 @@
 /** The locks, lists, failover and logins of the clients in `examples/http`. `ALL=1` adds Go. */
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -9,7 +9,6 @@ import { Client, prefix } from '@conclave/sdk';
 import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { driverCommand } from '../testing/http-clients/driver-command.js';
-import { REPO_ROOT } from '../testing/paths.js';
 import { TestProcess, until } from '../testing/process.js';
 
 jest.setTimeout(900_000);
@@ -81,16 +80,6 @@ afterAll(async () => {
   proxy.close().closeAllConnections();
   admin?.close();
   await cluster?.stop();
-});
-
-test('the Go client takes no further names from the package of a program', () => {
-  const source = readFileSync(join(REPO_ROOT, 'examples/http/conclave.go'), 'utf8');
-  const declaration = /^(?:func|type|var|const) (\w+|\($)|^\t(\w+) "\S+"$|^\t"(?:\S+\/)?(\w+)"$/gm;
-  const names = [...source.matchAll(declaration)].map((match) => match.slice(1).join(''));
-  expect(names.filter((name) => !/conclave/i.test(name)).join(' ')).toBe(
-    'bufio cmp context rand tls x509 json fmt io log maps http url os strings atomic time ' +
-      'Headers Response Client NewClient',
-  );
 });
 
 describe.each(LANGUAGES)('in %s', (language) => {

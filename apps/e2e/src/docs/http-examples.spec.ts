@@ -7,6 +7,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { isExhaustive, sampledEach } from '@conclave/testkit/exhaustive';
 import { type GatewaySlot, TestCluster } from '../testing/cluster/cluster.js';
+import { buildGoProgram } from '../testing/go-program.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, healthy, httpGet, run, runApp, until } from '../testing/process.js';
@@ -88,16 +89,8 @@ async function startServices(): Promise<void> {
     shell: ['sh', join(EXAMPLES, 'service.sh')],
   };
   // Compiling Go's HTTP client takes longer than the rest of this test.
-  if (isExhaustive) {
-    const build = [
-      'build',
-      '-o',
-      file('service'),
-      ...['service.go', 'conclave.go'].map((name) => join(EXAMPLES, name)),
-    ];
-    expect(await run('go', build, { timeoutMs: 600_000 })).toMatchObject({ code: 0 });
-    commands['go'] = [file('service')];
-  }
+  if (isExhaustive)
+    commands['go'] = [await buildGoProgram(join(EXAMPLES, 'service.go'), cluster.directory)];
   const routes = { direct: cluster.endpoints, nginx: await startNginx() };
   for (const [language, [command = '', ...args]] of Object.entries(commands)) {
     for (const [route, ENDPOINTS] of Object.entries(routes)) {

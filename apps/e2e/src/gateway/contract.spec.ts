@@ -24,9 +24,10 @@ import {
   pause,
 } from '../../../../libs/optional/http-api/src/testing/contract/site.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { buildGoProgram } from '../testing/go-program.js';
 import { driverCommand } from '../testing/http-clients/driver-command.js';
 import { REPO_ROOT } from '../testing/paths.js';
-import { TestProcess, run, until } from '../testing/process.js';
+import { TestProcess, until } from '../testing/process.js';
 
 jest.setTimeout(900_000);
 
@@ -197,11 +198,7 @@ async function startServices(): Promise<void> {
     `${ahead}\n${readFileSync(example('service.py'), 'utf8')}`,
   ];
   const commands = [python, ['sh', example('service.sh')]];
-  if (isExhaustive) {
-    const build = ['build', '-o', file('service'), example('service.go'), example('conclave.go')];
-    expect(await run('go', build, { timeoutMs: 600_000 })).toMatchObject({ code: 0 });
-    commands.push([file('service')]);
-  }
+  if (isExhaustive) commands.push([await buildGoProgram(example('service.go'), cluster.directory)]);
   const tls = {
     CA_FILE: file('ca.crt'),
     CERT_FILE: file('shared.crt'),

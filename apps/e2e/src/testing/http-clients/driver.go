@@ -8,11 +8,13 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"example.com/conclave.git/libs/client/go/conclave"
 )
 
 const lockKey = "jobs/lock"
 
-var client, _ = NewClient()
+var client, _ = conclave.NewClient()
 var background = context.Background()
 
 func check(err error) {
@@ -21,20 +23,35 @@ func check(err error) {
 	}
 }
 
+// keyOf returns the holder's key, or the name of the lock if that key is gone.
+func keyOf(lock *conclave.ConclaveLock) string {
+	entries, err := client.ListKeys(background, lockKey+"/", "/")
+	check(err)
+	for _, entry := range entries {
+		if entry.Revision == lock.Token {
+			return entry.Key
+		}
+	}
+	return lockKey
+}
+
 // compete ignores the signal of a loss, so that only the lock's writes protect the key.
 func compete() {
 	for {
-		check(client.RunLocked(background, lockKey, 2*time.Second, func(_ context.Context, lock *ConclaveLock) error {
-			key := fmt.Sprint(lockKey, ".fenced/", lock.Token)
+		err := client.RunLocked(background, lockKey, 2*time.Second, func(_ context.Context, lock *conclave.ConclaveLock) error {
+			key := fmt.Sprint(keyOf(lock), ".fenced/", lock.Token)
 			err := lock.Put(background, key, "")
 			time.Sleep(500 * time.Millisecond)
-			// The original would reject the delete itself after a loss, without a request to the server.
-			unaware := &ConclaveLock{lockKey, lock.Token, client, background, func() {}}
-			if unaware.Delete(background, key) == nil && err == nil {
+			// After a loss, lock.Delete would fail without a request to the server.
+			route := fmt.Sprintf("keys/%s?lock=%s@%d", key, lock.Key, lock.Token)
+			if client.Write(background, "DELETE", route, "", nil).OK() && err == nil {
 				fmt.Println("wrote")
 			}
 			return nil
-		}))
+		})
+		if !errors.Is(err, conclave.ErrConclaveLockLost) {
+			check(err)
+		}
 	}
 }
 
@@ -44,7 +61,7 @@ func queue() {
 		all.Add(1)
 		go func() {
 			defer all.Done()
-			check(client.RunLocked(background, lockKey, 600*time.Second, func(ctx context.Context, lock *ConclaveLock) error {
+			check(client.RunLocked(background, lockKey, 600*time.Second, func(ctx context.Context, lock *conclave.ConclaveLock) error {
 				return lock.Put(ctx, "jobs/count", client.Send(ctx, "GET", "keys/jobs/count", "", nil).Body+"x")
 			}))
 		}()
@@ -53,27 +70,29 @@ func queue() {
 }
 
 func lose() {
-	check(client.RunLocked(background, lockKey, 600*time.Second, func(ctx context.Context, lock *ConclaveLock) error {
-		limited, cancel := context.WithTimeout(ctx, time.Second)
-		defer cancel()
-		if errors.Is(client.RunLocked(limited, lockKey, 30*time.Second, nil), context.DeadlineExceeded) {
+	err := client.RunLocked(background, lockKey, 600*time.Second, func(ctx context.Context, lock *conclave.ConclaveLock) error {
+		if errors.Is(client.RunLocked(ctx, lockKey, 30*time.Second, nil, conclave.WithMaxWait(time.Second)), conclave.ErrLocked) {
 			fmt.Println("timeout")
 		}
-		client.Write(ctx, "DELETE", "keys/"+lockKey, "", nil)
-		client.Write(ctx, "PUT", "keys/"+lockKey, "successor", nil)
-		if lock.Put(ctx, "jobs/late", "") == ErrConclaveLockLost {
-			fmt.Println("rejected", context.Cause(ctx) == ErrConclaveLockLost)
+		check(client.Commit(ctx, conclave.Txn{Delete: []string{keyOf(lock)}}))
+		successor := "locks/" + lockKey + "?ttl=600&id=successor-of-the-first-holder"
+		check(client.Send(ctx, "PUT", successor, "successor", nil).Err())
+		if lock.Put(ctx, "jobs/late", "") == conclave.ErrConclaveLockLost {
+			fmt.Println("rejected", context.Cause(ctx) == conclave.ErrConclaveLockLost)
 		}
 		return nil
-	}))
+	})
+	if !errors.Is(err, conclave.ErrConclaveLockLost) {
+		panic(err)
+	}
 }
 
 func renew() {
-	fmt.Println("renewed", client.Send(background, "POST", "renew/"+lockKey, "", Headers{"If-Match": "1"}).OK())
+	fmt.Println("renewed", client.Send(background, "POST", "renew/"+lockKey, "", conclave.Headers{"If-Match": "1"}).OK())
 }
 
 func release() {
-	check(client.RunLocked(background, lockKey, 600*time.Second, func(context.Context, *ConclaveLock) error { return nil }))
+	check(client.RunLocked(background, lockKey, 600*time.Second, func(context.Context, *conclave.ConclaveLock) error { return nil }))
 }
 
 func level() {
@@ -89,15 +108,16 @@ func level() {
 }
 
 func serve() {
-	go client.Register(background, "services/a", "")
-	go client.RunLocked(background, lockKey, 8*time.Second, func(ctx context.Context, _ *ConclaveLock) error {
+	go client.RegisterWithTTL(background, "services/a", "", 30*time.Second)
+	go client.RunLocked(background, lockKey, 8*time.Second, func(ctx context.Context, _ *conclave.ConclaveLock) error {
 		fmt.Println("held")
 		<-ctx.Done()
 		fmt.Println("lost")
 		return nil
 	})
-	changed := func(config map[string]string) { fmt.Println("config", len(config)) }
-	check(client.FollowWithStaleness("config/", changed, func(isStale bool) { fmt.Println("stale", isStale) }))
+	changed := func(config conclave.State) { fmt.Println("config", config.Len()) }
+	onStale := conclave.OnStale(func(isStale bool) { fmt.Println("stale", isStale) })
+	check(client.Follow(background, "config/", changed, onStale))
 }
 
 func main() {

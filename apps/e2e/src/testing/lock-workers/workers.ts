@@ -6,6 +6,7 @@ import { appendFileSync, copyFileSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Client, put } from '@conclave/sdk';
 import { NEWEST_ETCD } from '../etcd/releases.js';
+import { buildGoProgram } from '../go-program.js';
 import { REPO_ROOT } from '../paths.js';
 import { bundle, run } from '../process.js';
 
@@ -22,6 +23,10 @@ export async function buildWorker(
   if (kind === 'etcdctl') return (name) => ['sh', script, name, NEWEST_ETCD.etcdctl, ...flags];
   if (kind === 'conclavectl')
     return (name) => ['sh', script, name, process.execPath, bundle('cli'), ...flags];
+  if (kind === 'go') {
+    const program = await buildGoProgram(join(__dirname, 'worker.go'), directory);
+    return (name) => [program, name];
+  }
   const home = join(directory, kind);
   mkdirSync(home);
   const add = (folder: string, file: string): string => {
@@ -34,13 +39,8 @@ export async function buildWorker(
     const program = join(home, add(__dirname, 'worker.py'));
     return (name) => ['/usr/bin/python3', program, name];
   }
-  const sources =
-    kind === 'concurrency'
-      ? [add(__dirname, 'etcd-worker.go')]
-      : [add(__dirname, 'worker.go'), addClient('conclave.go')];
-  if (kind === 'concurrency')
-    for (const file of ['go.mod', 'go.sum']) add(join(REPO_ROOT, 'tools/bench/client'), file);
-  const built = await run('go', ['build', '-o', 'worker', ...sources], {
+  for (const file of ['go.mod', 'go.sum']) add(join(REPO_ROOT, 'tools/bench/client'), file);
+  const built = await run('go', ['build', '-o', 'worker', add(__dirname, 'etcd-worker.go')], {
     cwd: home,
     timeoutMs: 600_000,
   });
