@@ -43,6 +43,17 @@ test('a slow consumer skips intermediate states', async () => {
   expect(states.length).toBeLessThan(10);
 });
 
+test('a consumer gets at most one state in each iteration of the event loop', async () => {
+  let hasLoopRun = true;
+  for await (const entries of client.follow(prefix('s/'))) {
+    expect(hasLoopRun).toBe(true);
+    hasLoopRun = false;
+    setImmediate(() => (hasLoopRun = true));
+    if (entries.size === 0) for (let i = 0; i < 200; i++) void client.kv.put(`s/${i}`, '');
+    if (entries.size === 200) break;
+  }
+});
+
 test("throws the signal's reason on abort, and ends normally when the client is closed", async () => {
   const control = new AbortController();
   const following = client.follow('a', { signal: control.signal });

@@ -11,7 +11,8 @@ import { STALENESS_OPTIONS, Staleness, type StalenessOptions } from '../watch/st
 import type { WatchEvent } from '../watch/watch-buffer.js';
 import type { RecipeClient } from './recipe-client.js';
 import { checkCodec, type Codec, decodeOrReport, logInvalidValue } from './codec.js';
-import { LinkedAbortController } from './pause.js';
+import { LinkedAbortController, pause } from './pause.js';
+import { SnapshotMap } from './snapshot-map.js';
 
 /** Options for `client.follow()`, `key.values()` and `election.observe()`. */
 export interface StreamOptions extends StalenessOptions {
@@ -103,6 +104,7 @@ export async function* follow(
   const { codec, onInvalid = logInvalidValue(client.space.logger) } = options;
   if (codec !== undefined) checkCodec(codec, 'decode');
   const rows = new Map<string, FollowedKey>();
+  let state = new SnapshotMap<unknown>();
   const updates = new UpdateSignal();
   const end = new LinkedAbortController(options.signal);
 
@@ -125,10 +127,18 @@ export async function* follow(
         const key = textOf(entry.keyBytes);
         changed.push([key, type === 'put' ? await decodeRow(key, entry) : null]);
       }
-      if (change.kind === 'snapshot') rows.clear();
+      if (change.kind === 'snapshot') {
+        rows.clear();
+        state = new SnapshotMap();
+      }
       for (const [key, row] of changed) {
-        if (row === null) rows.delete(key);
-        else rows.set(key, row);
+        if (row === null) {
+          rows.delete(key);
+          state.delete(key);
+        } else {
+          rows.set(key, row);
+          state.set(key, row.decoded);
+        }
       }
       updates.notify();
     }
@@ -138,11 +148,7 @@ export async function* follow(
     (reason: unknown) => updates.end({ reason }),
   );
   try {
-    while (await updates.next()) {
-      const values = new Map<string, unknown>();
-      for (const [key, { decoded }] of rows) if (decoded !== null) values.set(key, decoded.value);
-      yield values;
-    }
+    while (await updates.next()) yield state.snapshot();
   } finally {
     end.abort(new ClientError('cancelled', 'the follow() loop has ended'));
   }
@@ -164,11 +170,15 @@ class UpdateSignal {
     this.#wake();
   }
 
-  /** Resolves with true for an update and with false at the end. Rejects if the producer failed. */
+  /**
+   * Resolves with true for an update and with false at the end. Rejects if the producer failed. It lets
+   * the event loop run first, so that a backlog becomes one update, and cannot starve timers and sockets.
+   */
   async next(): Promise<boolean> {
     while (!this.#hasUpdate && this.#end === null) {
       await new Promise<void>((resolve) => (this.#wake = resolve));
     }
+    if (this.#end === null) await pause(0);
     const hasUpdate = this.#hasUpdate;
     this.#hasUpdate = false;
     if (!hasUpdate && this.#end?.failure != null) throw this.#end.failure.reason;
