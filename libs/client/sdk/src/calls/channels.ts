@@ -14,6 +14,8 @@ export interface ClosableChannel extends Channel {
    * link, this shows that the server is alive while a health check waits behind the transfer.
    */
   readonly progress?: number;
+  /** True if the endpoint is known to stand for several servers. */
+  readonly canLeave?: boolean;
   /** The server is unresponsive. If the endpoint has another, this ends all calls and moves to that. */
   leave?(): void;
 }
@@ -64,6 +66,10 @@ export class Channels {
 
   progressOf(url: string): number {
     return this.#channels.get(url)?.progress ?? 0;
+  }
+
+  canLeave(url: string): boolean {
+    return this.#channels.get(url)?.canLeave === true;
   }
 
   /** Records that an endpoint responded. */

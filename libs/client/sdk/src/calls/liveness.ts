@@ -4,8 +4,8 @@
  * A request has a timeout, but a watch cannot distinguish a frozen server from an idle key. Transport pings
  * take up to 20 s, because gRPC servers limit their rate. So while an endpoint has a watch stream and is
  * silent, the client sends it a gRPC health check. Any response counts, even an error. A request that times
- * out also causes a check, because it may have been slow for reasons of its own. So does a write that
- * has waited for half a second and can move to another endpoint. It stays while the server responds.
+ * out also causes a check, because it may have been slow for reasons of its own. So does a request that
+ * has waited for half a second and can move to another server. It stays while the server responds.
  * On a slow link, a check waits behind a large message, so the transfer's progress counts as a response.
  *
  * Time is counted in timer ticks, so a pause of this process is not mistaken for a pause of the server.
@@ -35,11 +35,11 @@ export interface MonitoredStream {
   setStalled(error: ClientError | null): void;
 }
 
-/** An attempt of a write that can be repeated. */
-export interface MonitoredWrite {
+/** An attempt of a request that can be repeated. */
+export interface MonitoredRequest {
   readonly url: string;
   waitedTicks: number;
-  /** Ends the attempt, so that the write moves to another endpoint. */
+  /** Ends the attempt, so that the request moves to another server. */
   abandon(error: ClientError): void;
 }
 
@@ -60,8 +60,8 @@ export class Liveness {
   readonly #state: ConnectionState;
   readonly #silenceTicks: number;
   readonly #endpoints = new Map<string, MonitoredEndpoint>();
-  readonly #writes = new Set<MonitoredWrite>();
-  #stopWriteTicks: (() => void) | null = null;
+  readonly #requests = new Set<MonitoredRequest>();
+  #stopRequestTicks: (() => void) | null = null;
   /**
    * How often streams were abandoned since a health check last succeeded. Each time extends the limit,
    * because on a slow link a check waits behind a large watch response, which would otherwise never arrive.
@@ -83,14 +83,14 @@ export class Liveness {
     this.#stopIfUnused(url);
   }
 
-  addWrite(write: MonitoredWrite): void {
-    write.waitedTicks = 0;
-    this.#writes.add(write);
-    this.#stopWriteTicks ??= startInterval(TICK_MS / 2, () => this.#tickWrites());
+  addRequest(request: MonitoredRequest): void {
+    request.waitedTicks = 0;
+    this.#requests.add(request);
+    this.#stopRequestTicks ??= startInterval(TICK_MS / 2, () => this.#tickRequests());
   }
 
-  removeWrite(write: MonitoredWrite): void {
-    this.#writes.delete(write);
+  removeRequest(request: MonitoredRequest): void {
+    this.#requests.delete(request);
   }
 
   /** Records that a request timed out, or has waited for long. */
@@ -113,14 +113,14 @@ export class Liveness {
   close(): void {
     for (const { stopTicks } of this.#endpoints.values()) stopTicks();
     this.#endpoints.clear();
-    this.#stopWriteTicks?.();
+    this.#stopRequestTicks?.();
   }
 
-  #tickWrites(): void {
-    for (const write of this.#writes) if (++write.waitedTicks > 1) this.suspect(write.url);
-    if (this.#writes.size > 0) return;
-    this.#stopWriteTicks?.();
-    this.#stopWriteTicks = null;
+  #tickRequests(): void {
+    for (const request of this.#requests) if (++request.waitedTicks > 1) this.suspect(request.url);
+    if (this.#requests.size > 0) return;
+    this.#stopRequestTicks?.();
+    this.#stopRequestTicks = null;
   }
 
   get #ticksMax(): number {
@@ -194,7 +194,7 @@ export class Liveness {
     const text = `the server at ${url} is not responding`;
     const error = errorFromStatus(Status.UNAVAILABLE, text, { endpoint: url, origin: 'lost' });
     const canMove = this.#channels.urls.some((other) => other !== url);
-    const writes = [...this.#writes].filter((write) => write.url === url);
+    const requests = [...this.#requests].filter((request) => request.url === url);
     if (canMove && endpoint.streams.size > 0) this.#abandoned++;
     this.#state.failed(url, error);
     this.#channels.avoid(url);
@@ -203,7 +203,7 @@ export class Liveness {
       if (canMove) stream.abandon(error);
       else stream.setStalled(error);
     }
-    for (const write of writes) write.abandon(error);
+    for (const request of requests) request.abandon(error);
     this.#channels.get(url).leave?.();
     this.#stopIfUnused(url);
   }

@@ -32,7 +32,7 @@ import type { Channels } from './channels.js';
 import type { ConnectionState } from './connection-state.js';
 import { type Credentials, isTokenRejected } from './credentials.js';
 import type { IdleDisconnect } from './idle-disconnect.js';
-import type { Liveness, MonitoredWrite } from './liveness.js';
+import type { Liveness, MonitoredRequest } from './liveness.js';
 import { toMetadata } from './metadata.js';
 import type { InternalRequestOptions, RequestOptions } from './request-options.js';
 import type { MethodSupport } from './write-forms.js';
@@ -72,7 +72,7 @@ interface IdAttempt {
 }
 
 export class UnaryRequest<Q, R>
-  implements ClientCallEvents, Abortable, MonitoredWrite, OrderedWrite
+  implements ClientCallEvents, Abortable, MonitoredRequest, OrderedWrite
 {
   readonly position: number;
   readonly startMs = performance.now();
@@ -109,6 +109,7 @@ export class UnaryRequest<Q, R>
   /** The error that caused the latest retry. */
   #lastError: ClientError | null = null;
   #isSettled = false;
+  #isMonitored = false;
   /** Set while the attempt at an unresponsive endpoint is being cancelled. */
   #stallError: ClientError | null = null;
   #hasNewToken = false;
@@ -184,12 +185,12 @@ export class UnaryRequest<Q, R>
   ended(received: StatusCode, message: string, origin: EndOrigin = 'handler'): void {
     this.#call = null;
     if (!this.#isSettled) this.#attemptEnded(originalStatus(received, message), message, origin);
-    this.#closeIdAttempt();
+    this.#closeAttempt();
   }
 
   drained(): void {}
 
-  // ---- MonitoredWrite
+  // ---- MonitoredRequest
 
   abandon(error: ClientError): void {
     this.#stallError = error;
@@ -224,6 +225,8 @@ export class UnaryRequest<Q, R>
     this.#credentials = credentials;
     this.#response = null;
     const attempt = (this.#idAttempt = this.#openIdAttempt(order));
+    this.#isMonitored = this.#needsMonitor();
+    if (this.#isMonitored) this.#caller.liveness.addRequest(this);
     let call: ClientCall;
     try {
       const channel = this.#caller.channels.get(this.url);
@@ -236,6 +239,16 @@ export class UnaryRequest<Q, R>
     this.#call = call;
     call.send(attempt === null ? this.#body : messageOf(attempt, this.#body));
     call.halfClose();
+  }
+
+  /** Reports whether the attempt can move to another server, but has no timeout that would move it. */
+  #needsMonitor(): boolean {
+    const hasId = this.#idAttempt !== null;
+    if (this.#isPinned || !(hasId || this.#isRepeatable)) return false;
+    if (this.#caller.channels.canLeave(this.url)) return true;
+    if (!hasId) return this.#timeoutMs === Infinity && this.#urls.length > 1;
+    // The last endpoint gets the remaining time.
+    return this.#rounds === 0 && this.#tried + 1 < this.#urls.length;
   }
 
   #awaitTurn(order: WriteOrder): void {
@@ -259,9 +272,6 @@ export class UnaryRequest<Q, R>
     order?.attemptStarted();
     if (isProbe || !support.isTried) order?.hold(false);
     support.isTried = true;
-    // The last endpoint gets the remaining time.
-    const canMove = this.#rounds === 0 && this.#tried + 1 < this.#urls.length;
-    if (canMove) this.#caller.liveness.addWrite(this);
     return { id: (this.#writeId ??= writeIds.take()), isProbe, support, order };
   }
 
@@ -269,10 +279,10 @@ export class UnaryRequest<Q, R>
     return this.#writeIds?.at(url).supportOf(this.#method.path);
   }
 
-  #closeIdAttempt(): void {
+  #closeAttempt(): void {
+    if (this.#isMonitored) this.#caller.liveness.removeRequest(this);
     const attempt = this.#idAttempt;
     if (attempt === null) return;
-    this.#caller.liveness.removeWrite(this);
     attempt.order?.attemptEnded();
     attempt.order = null;
   }
@@ -517,7 +527,7 @@ export class UnaryRequest<Q, R>
   #finish(): void {
     this.#isSettled = true;
     this.#caller.idle.release();
-    this.#closeIdAttempt();
+    this.#closeAttempt();
     this.#delayedBy?.remove(this);
     this.#releaseWriteId();
     if (this.#timer !== null) clearTimeout(this.#timer);

@@ -29,11 +29,15 @@ export class NamedChannel implements ClosableChannel {
     return this.#channel.progress ?? 0;
   }
 
+  get canLeave(): boolean {
+    return this.#addresses.length > 1;
+  }
+
   open: ClosableChannel['open'] = (...call) => this.#channel.open(...call);
 
   /** With one address, the connection stays open, because no other could be better. */
   leave(): void {
-    if (this.#addresses.length < 2) return;
+    if (!this.canLeave) return;
     const old = this.#channel;
     this.#channel = this.#create();
     old.close();
