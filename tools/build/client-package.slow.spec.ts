@@ -8,7 +8,7 @@ import { buildSync } from 'esbuild';
 const ROOT = join(__dirname, '../..');
 const PROGRAM = `
 import { Client, ClientError, prefix, put, when } from '@conclave/client';
-const client = new Client({ endpoints: ['https://a:2379', 'wss://b:2379'], tls: { ca: 'x' } });
+const client = new Client({ endpoints: ['https://a:2379', 'wss://b:2379'], tls: {} });
 export async function main(): Promise<string> {
   const entry = await client.kv.get('a');
   const { revision } = await client.kv.put('a', entry?.text() ?? '');

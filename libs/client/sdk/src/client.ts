@@ -13,7 +13,7 @@ import type { RequestOptions } from './calls/request-options.js';
 import { streamResponses } from './calls/response-stream.js';
 import { Scope } from './calls/scope.js';
 import { ClientError } from './client-error.js';
-import { type TlsOptions, schemeFor } from './dial/dial-options.js';
+import { type TlsOptions, checkPem, schemeFor } from './dial/dial-options.js';
 import { dialWith } from './dial/platform.js';
 import { dispose } from './disposal.js';
 import { type Key, type KeyRange, KeySpace } from './key-space.js';
@@ -396,6 +396,7 @@ function createChannels(options: ClientOptions): Channels {
   const tls = options.tls ?? undefined;
   if (channel !== undefined) return new Channels(['custom channel'], dialExisting(channel));
   const urls = parseEndpoints(options.endpoints ?? DEFAULT_ENDPOINT, schemeFor({ tls }));
+  if (tls !== undefined && urls.some((url) => /^(https|wss):/.test(url))) checkPem(tls);
   const first = Math.floor(Math.random() * urls.length);
   const dial = options.dial ?? dialWith({ tls, dialTimeoutMs, pingIntervalMs });
   const hasCredentials = options.user != null || options.token !== undefined;

@@ -1,7 +1,8 @@
+import { inspect } from 'node:util';
 import { Status } from '@conclave/base';
 import { until } from '@conclave/testkit/until';
 import { dispose } from './disposal.js';
-import { Client, type PutOptions, json, prefix, put, when } from './index.js';
+import { Client, type PutOptions, type TlsOptions, json, prefix, put, when } from './index.js';
 import { MemoryMember } from './testing/memory-member.js';
 import { ScriptedEndpoints } from './testing/scripted-channel.js';
 
@@ -286,7 +287,7 @@ test('maxAttemptsPerEndpoint limits retries', async () => {
 });
 
 describe('with the option "tls"', () => {
-  const [tls, user] = [{ ca: 'pem' }, { name: 'ann', password: 'secret' }];
+  const [tls, user] = [{}, { name: 'ann', password: 'secret' }];
 
   test.each([{ user }, { token: 'token' }])('%j is sent only over TLS', async (login) => {
     const refusal = 'would receive the credentials without TLS';
@@ -295,6 +296,40 @@ describe('with the option "tls"', () => {
     }
     const secure = new Client({ endpoints: ['a:1', 'wss://a:1'], tls, ...login });
     expect(() => secure.setEndpoints(['http://a:1'])).toThrow(refusal);
+    secure.close();
+  });
+
+  const pem = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
+
+  test.each<[TlsOptions, string]>([
+    [
+      { ca: '/etc/ca.crt' },
+      "tls.ca is not in PEM format; if it is a path, pass the file's contents",
+    ],
+    [{ ca: [pem, 'ca.crt'] }, 'ca: readFileSync(path)'],
+    [{ cert: 'client.crt', key: pem }, 'cert: readFileSync(path)'],
+    [{ cert: pem, key: new URL('file:///client.key') as never }, 'key: readFileSync(path)'],
+    [{ key: JSON.stringify(pem) }, 'restore its line breaks'],
+    [{ ca: Buffer.from(pem, 'utf16le') }, 'convert the file to PEM'],
+  ])('a value that is not PEM is rejected with a remedy: %#', (given, message) => {
+    expect(() => new Client({ endpoints: 'a:1', tls: given })).toThrow(message);
+  });
+
+  test('PEM is accepted as text or bytes, with a byte order mark and CRLF', () => {
+    const saved = `\ufeff${pem.replaceAll('\n', '\r\n')}`;
+    const given = { ca: [pem, saved], cert: Buffer.from(saved), key: '' };
+    expect(() => new Client({ endpoints: 'a:1', tls: given }).close()).not.toThrow();
+  });
+
+  test('inspecting a client reveals no secret', async () => {
+    const endpoints = new ScriptedEndpoints();
+    endpoints.reply = () => ({ response: { token: 'secret token' } });
+    const secrets = { user, tls: { key: `${pem}secret`, passphrase: 'secret' } };
+    const secure = new Client({ endpoints: 'a:1', dial: endpoints.dial, ...secrets });
+    await secure.credentials();
+    const parts = [secure, secure.namespace('a'), secure.election('a')];
+    const options = { depth: Infinity, showHidden: true };
+    expect(inspect(parts, options)).not.toContain('secret');
     secure.close();
   });
 
@@ -311,6 +346,19 @@ describe('with the option "tls"', () => {
     new Client({ endpoints: 'http://a:1', user }).close();
   });
 });
+
+test.each(['revision', 'createRevision', 'version', 'lease'] as const)(
+  'a condition on the %s of a missing entry is an error, and writes nothing',
+  async (field) => {
+    const entry = await client.kv.get('run');
+    const claim = { if: [when('run')[field].is(entry?.[field] as never)], do: [put('run', '')] };
+    await expect(client.kv.txn(claim)).rejects.toMatchObject({
+      code: 'invalid-argument',
+      message: expect.stringContaining('use isMissing()'),
+    });
+    expect(await client.kv.get('run')).toBeNull();
+  },
+);
 
 test('the path of a WebSocket endpoint may contain an @', () => {
   expect(() => new Client('wss://a/@team/calls,wss://[::1]:1/@team/calls').close()).not.toThrow();

@@ -1,4 +1,5 @@
 import { type Compare, CompareResult, CompareTarget, type TxnRequest } from '@conclave/wire';
+import { ClientError } from './client-error.js';
 import { toBytes, type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
 import type { LeasesByTtl } from './lease/ttl-leases.js';
 import type { Operation } from './operations.js';
@@ -38,6 +39,10 @@ type Target = Pick<Compare, 'target' | 'targetUnion'>;
 function comparable<T>(range: Key | KeyRange, target: (expected: T) => Target): Comparable<T> {
   const condition = (result: CompareResult, expected: T): Condition => ({
     compare(space) {
+      if (expected == null) {
+        const message = `a condition cannot compare with ${expected}; for a key that does not exist, use isMissing()`;
+        throw new ClientError('invalid-argument', message);
+      }
       const { key, end } = space.toStoredRange(range);
       return { result, key, rangeEnd: end, ...target(expected) };
     },

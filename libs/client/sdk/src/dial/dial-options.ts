@@ -1,4 +1,6 @@
 /** Connection settings that are common to all platforms. */
+import { decodeUtf8 } from '@conclave/base';
+import { ClientError } from '../client-error.js';
 
 /**
  * TLS settings. Certificates and keys are PEM contents, not file names. Browsers ignore these and use
@@ -24,6 +26,26 @@ export interface DialOptions {
   readonly dialTimeoutMs: number;
   /** Undefined selects the gRPC channel's default. */
   readonly pingIntervalMs?: number | undefined;
+}
+
+const PEM_START = /-----BEGIN [^\n-]+-----\s*\n/;
+
+/** OpenSSL ignores such a CA, and reports "no start line" for the others. The value may be a secret. */
+export function checkPem(tls: TlsOptions): void {
+  for (const name of ['ca', 'cert', 'key'] as const) {
+    for (const given of [tls[name]].flat() as unknown[]) {
+      const isBytes = ArrayBuffer.isView(given);
+      if (!isBytes && typeof given !== 'string' && !(given instanceof URL)) continue;
+      const text = isBytes ? decodeUtf8(given as Uint8Array) : String(given);
+      if (text === '' || PEM_START.test(text)) continue;
+      const remedy = isBytes
+        ? 'convert the file to PEM, in ASCII or UTF-8'
+        : text.includes('-----BEGIN')
+          ? 'restore its line breaks'
+          : `if it is a path, pass the file's contents: ${name}: readFileSync(path)`;
+      throw new ClientError('invalid-argument', `tls.${name} is not in PEM format; ${remedy}`);
+    }
+  }
 }
 
 /** The scheme for endpoints that have none. */
