@@ -27,6 +27,20 @@ export function offAbort(signal: AbortSignal, subscriber: Abortable): void {
   signal.removeEventListener('abort', notifyAll);
 }
 
+/**
+ * Calls `check`, which may abort the signal, whenever its state is read. A timer cannot run while the
+ * event loop is blocked, so the code that follows the block would otherwise miss a deadline.
+ */
+export function checkBeforeRead(signal: AbortSignal, check: () => void): void {
+  for (const name of ['aborted', 'reason', 'throwIfAborted']) {
+    const get = (): unknown => {
+      check();
+      return Reflect.get(AbortSignal.prototype, name, signal);
+    };
+    Object.defineProperty(signal, name, { get, configurable: true });
+  }
+}
+
 function notifyAll(this: AbortSignal): void {
   const subscribers = subscribersBySignal.get(this);
   subscribersBySignal.delete(this);

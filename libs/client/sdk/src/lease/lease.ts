@@ -1,7 +1,9 @@
 import { hexId, timerMs } from '@conclave/base';
 import { type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
+import { checkBeforeRead } from '../calls/abort.js';
 import { backoffMs } from '../calls/backoff.js';
 import type { Caller } from '../calls/caller.js';
+import type { RequestOptions } from '../calls/request-options.js';
 import type { Scope } from '../calls/scope.js';
 import { ClientError, closedError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
@@ -13,8 +15,8 @@ type RenewalListener = (response: LeaseKeepAliveResponse) => void;
 
 /**
  * A lease that the client renews three times per TTL. The client measures the TTL from before it sends
- * each renewal, so `signal` aborts before the server can expire the lease, unless the process is
- * paused. If another client revokes the lease, the next renewal detects it.
+ * each renewal, so `signal` aborts before the server can expire the lease. If the process or its event
+ * loop was paused, `signal` aborts as soon as it is read. If another client revokes the lease, the next renewal detects it.
  */
 export class Lease {
   readonly id: bigint;
@@ -37,6 +39,7 @@ export class Lease {
   #lastError: unknown = null;
   #failures = 0;
   #scope: Scope | null = null;
+  #hasEnded = false;
 
   /** @internal */
   constructor(
@@ -52,6 +55,7 @@ export class Lease {
     this.ttl = ttl;
     this.#since = since;
     this.lost = new Promise((resolve) => (this.#resolveLost = resolve));
+    checkBeforeRead(this.signal, () => this.checkExpiry());
     caller.idle.retain();
     // The client may have been closed since the server responded.
     if (caller.isClosed) {
@@ -59,8 +63,8 @@ export class Lease {
       return;
     }
     caller.closers.add(this.#close);
-    this.#watchExpiry();
     this.#scheduleRenewal(this.#renewalIntervalMs - since.ms);
+    this.#watchExpiry();
   }
 
   /**
@@ -73,7 +77,6 @@ export class Lease {
 
   /**
    * Milliseconds until the lease can expire if no further renewal succeeds; 0 if it may have expired.
-   * Unlike `signal`, it is accurate immediately after the process was paused.
    */
   get remainingMs(): number {
     return this.signal.aborted ? 0 : Math.max(0, this.ttl * 1000 - this.#since.ms);
@@ -106,6 +109,11 @@ export class Lease {
     return this;
   }
 
+  /** @internal Ends the lease if its timer is overdue. A step of the wall clock alone does not. */
+  checkExpiry(): void {
+    if (this.#since.monotonicMs >= this.ttl * 1000) this.#expire();
+  }
+
   get #renewalIntervalMs(): number {
     return (this.ttl * 1000) / RENEWALS_PER_TTL;
   }
@@ -134,21 +142,26 @@ export class Lease {
     this.#since = since;
     this.#lastError = null;
     this.#failures = 0;
-    this.#watchExpiry();
     this.#scheduleRenewal(this.#renewalIntervalMs - since.ms);
+    this.#watchExpiry();
     this.#onRenewal?.(response);
   }
 
   #watchExpiry(): void {
     if (this.#expiry !== null) clearTimeout(this.#expiry);
     this.#expiry = setTimeout(() => {
-      if (this.remainingMs > 0) return this.#watchExpiry();
-      const reason = this.#lastError instanceof Error ? `: ${this.#lastError.message}` : '';
-      this.#lose(`it could not be renewed for ${this.ttl} s${reason}`);
+      if (this.remainingMs > 0) this.#watchExpiry();
+      else this.#expire();
     }, timerMs(this.remainingMs));
   }
 
+  #expire(): void {
+    const reason = this.#lastError instanceof Error ? `: ${this.#lastError.message}` : '';
+    this.#lose(`it could not be renewed for ${this.ttl} s${reason}`);
+  }
+
   #lose(reason: string): void {
+    if (this.#hasEnded) return;
     const error = new ClientError('lost', `lost lease ${hexId(this.id)}: ${reason}`, {
       cause: this.#lastError,
     });
@@ -158,7 +171,8 @@ export class Lease {
   }
 
   #end(reason: ClientError): void {
-    if (this.signal.aborted) return;
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     if (this.#renewalTimer !== null) clearTimeout(this.#renewalTimer);
     if (this.#expiry !== null) clearTimeout(this.#expiry);
     this.#caller.closers.delete(this.#close);
@@ -171,9 +185,13 @@ export class Lease {
 const UNREACHABLE: readonly string[] = ['unavailable', 'timeout', 'closed'];
 
 /** Idempotent: a lease that no longer exists is not an error. */
-export async function revokeLease(caller: Caller, id: bigint): Promise<void> {
+export async function revokeLease(
+  caller: Pick<Caller, 'call'>,
+  id: bigint,
+  options: RequestOptions = {},
+): Promise<void> {
   try {
-    await caller.call(LeaseService.leaseRevoke, { ID: id }, {}, { isRepeatable: true });
+    await caller.call(LeaseService.leaseRevoke, { ID: id }, options, { isRepeatable: true });
   } catch (error) {
     if (!(error instanceof ClientError && error.code === 'not-found')) throw error;
   }
@@ -195,6 +213,10 @@ export class Stopwatch {
   readonly #wall = Date.now();
 
   get ms(): number {
-    return Math.max(performance.now() - this.#mono, Date.now() - this.#wall);
+    return Math.max(this.monotonicMs, Date.now() - this.#wall);
+  }
+
+  get monotonicMs(): number {
+    return performance.now() - this.#mono;
   }
 }

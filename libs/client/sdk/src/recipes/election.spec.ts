@@ -58,6 +58,25 @@ test('observe yields each leader, each value, and null if there is no leader', a
   expect(seen).toEqual([null, 'alice', 'alice 2', 'bob', null]);
 });
 
+test('data and nested elections under the name are not candidates', async () => {
+  const election = client.election('office');
+  await client.kv.put('office/budget', 'data');
+  await client.election('office/annex').campaign('carol');
+  expect(await election.leader()).toBeNull();
+  const leaders = election.observe();
+  expect((await leaders.next()).value).toBeNull();
+  const next = leaders.next();
+  await client.kv.put('office/budget', 'more data');
+  const alice = await election.campaign('alice');
+  expect((await next).value?.text()).toBe('alice');
+  await alice.proclaim('still alice');
+  expect((await leaders.next()).value?.text()).toBe('still alice');
+  expect((await election.leader())?.text()).toBe('still alice');
+  await alice.resign();
+  expect((await leaders.next()).value).toBeNull();
+  await leaders.return();
+});
+
 const aborted = (signal: AbortSignal): Promise<unknown> =>
   new Promise((resolve) => signal.addEventListener('abort', resolve));
 

@@ -9,8 +9,9 @@ import { Staleness } from '../watch/staleness.js';
 import type { RecipeClient } from './recipe-client.js';
 import { isCompacted, isSameVersion, STREAM_OPTIONS, type StreamOptions } from './follow.js';
 import { acquireTicket, Lock, TTL_DEFAULT } from './lock.js';
-import { lostError, queueOf, type Ticket } from './lock-queue.js';
+import { lostError, type Ticket } from './lock-queue.js';
 import type { WaitOptions } from './pause.js';
+import { isWaiterOf, listWaiters, queueOf } from './waiters.js';
 
 /** Options for `client.election()`. */
 export interface ElectionOptions {
@@ -43,7 +44,7 @@ export class Election {
   }
 
   /**
-   * Resolves when this client is the leader. `value`, such as an address, is what `leader()` and
+   * Resolves when this client is the leader, through outages of any length. `value`, such as an address, is what `leader()` and
    * `observe()` return to other clients. The caller must `resign()`.
    */
   async campaign(value: Value, options: CampaignOptions = {}): Promise<Leadership> {
@@ -129,8 +130,10 @@ export class Election {
       try {
         let isLeaderChanged = false;
         for await (const { type, entry } of watch) {
-          isLeaderChanged = type === 'delete' || leader === null;
+          const isCandidate = type === 'put' && isWaiterOf(this.#client.space, this.name, entry);
+          isLeaderChanged = leader === null ? isCandidate : !isCandidate;
           if (isLeaderChanged) break;
+          if (leader === null) continue;
           yielded = entry;
           yield entry;
         }
@@ -143,14 +146,14 @@ export class Election {
   }
 
   #win(value: Value, options: CampaignOptions): Promise<Ticket> {
-    const lockOptions = { ...options, ttl: options.ttl ?? this.#ttl, holders: 1, value };
+    const { ttl = this.#ttl, timeoutMs = options.wait === false ? undefined : Infinity } = options;
+    const lockOptions = { ...options, ttl, timeoutMs, holders: 1, value };
     return acquireTicket(this.#client, this.name, `win election "${this.name}"`, lockOptions);
   }
 
   async #read(options?: RequestOptions): Promise<{ leader: Entry | null; revision: number }> {
     const first = { limit: 1, sort: { by: 'createRevision' } } as const;
-    const queue = queueOf(this.name);
-    const { entries, revision } = await this.#client.kv.list(queue, { ...options, ...first });
+    const { entries, revision } = await listWaiters(this.#client, this.name, first, options);
     return { leader: entries[0] ?? null, revision };
   }
 }

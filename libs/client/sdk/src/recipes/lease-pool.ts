@@ -64,6 +64,13 @@ export class LeasePool {
     return this.#leases.grant({ ttl, signal });
   }
 
+  /** Renews a lease again that the client has given up. Rejects with code `not-found` if it is gone. */
+  async resume(lost: Lease, signal: AbortSignal): Promise<Lease> {
+    const lease = await this.#leases.keepAlive(lost.id, { signal });
+    if (this.#reused.has(lost)) void this.#sweepWhileAlive(lease);
+    return lease;
+  }
+
   /** Keeps a lease without keys for one more TTL. */
   release(lease: Lease, ttl: number): void {
     if (lease.signal.aborted) return;

@@ -4,6 +4,7 @@ import {
   type ClientCall,
   type ClientCallEvents,
   type Metadata,
+  NO_CALL,
   Status,
 } from '@conclave/base';
 import { until } from '@conclave/testkit/until';
@@ -67,6 +68,22 @@ test('revokes the lease and queues again if the response to the enqueue is lost'
   await until(async () => (await queueKeys('a')).length === 1);
   expect(await queueKeys('a')).toEqual([lock.key]);
   await lock.release();
+  client.close();
+});
+
+test('a try-lock does not take the key of its own earlier attempt for another holder', async () => {
+  const txn = new ResponseDroppingChannel(member.channel, '/etcdserverpb.KV/Txn', 1);
+  let revocations = 0;
+  const channel: Channel = {
+    open(method, metadata, timeoutMs, events) {
+      // The first revocation never arrives.
+      const isLost = method.endsWith('/LeaseRevoke') && revocations++ === 0;
+      return isLost ? NO_CALL : txn.open(method, metadata, timeoutMs, events);
+    },
+  };
+  const client = new Client({ channel });
+  const lock = await client.acquire('a', { wait: false });
+  expect(await queueKeys('a')).toEqual([lock.key]);
   client.close();
 });
 

@@ -1,6 +1,6 @@
 /**
  * The queue behind locks, semaphores and elections. It uses the same keys as etcd's Go client, `etcdctl`
- * and `conclavectl`: each contender puts `name/<lease id in hex>`, and the key with the lowest create
+ * and `conclavectl`: each contender puts `name/<lease id in hex>`, and the waiter with the lowest create
  * revision holds the lock. A waiter watches only its predecessor, so a release wakes one waiter.
  *
  * Invariant: a lease belongs to one ticket in one queue at a time. If the outcome of a ticket's put is
@@ -10,21 +10,27 @@
  * predecessors. So a ticket derives its state from one read of the queue, and never from an event alone.
  */
 import { hexId } from '@conclave/base';
+import { backoffMs } from '../calls/backoff.js';
+import { isTransient, retry } from '../calls/transient.js';
 import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
-import { type KeyRange, type Value, prefix, textOf } from '../key-space.js';
-import type { Lease } from '../lease/lease.js';
-import { type ListOptions, type ListResult, del, list, put } from '../operations.js';
+import type { Value } from '../key-space.js';
+import { type Lease, revokeLease } from '../lease/lease.js';
+import { del, list, put } from '../operations.js';
 import { type Condition, when } from '../transaction.js';
 import { waitForChange } from './key-change.js';
 import { revokeQuietly } from './lease-pool.js';
-import { LinkedAbortController, type WaitOptions, pause } from './pause.js';
+import { LinkedAbortController, type WaitOptions, pause, waitAtMost } from './pause.js';
 import type { RecipeClient } from './recipe-client.js';
-import { RECIPE_FAILURES, retryTransient } from './retry.js';
-import { isTransient } from '../calls/transient.js';
+import { RECIPE_FAILURES, SERVER_FAILURES, retryTransient } from './retry.js';
+import { type WaiterQuery, type Waiters, listWaiters, queueOf } from './waiters.js';
 
 /** How often per TTL the waiters of one queue read it in total, at most, while nothing changes. */
 const QUEUE_READS_PER_TTL = 32;
+/** How long a canceled wait delays its rejection to leave the queue, since the process may exit next. */
+const LEAVE_WAIT_MS = 1_000;
+/** The cluster refuses a write for lack of space. */
+const NO_SPACE = ['resource-exhausted', 'quota-exceeded'];
 
 export interface TicketOptions {
   /** TTL of the ticket's lease, in seconds. */
@@ -49,52 +55,53 @@ export function waitInQueue(
 ): Promise<Ticket> {
   // An invalid name must fail before a lease is granted.
   queueOf(name);
+  let abandoned: bigint | null = null;
   return retryTransient(client, action, limits, async ({ signal, blocked }) => {
+    // The key of the previous attempt may exist, and would pass for another holder.
+    if (abandoned !== null) await revokeLease(client.caller, abandoned, { signal });
+    abandoned = null;
     const lease = await client.leasePool.take(options.ttl, signal);
     const ticket = new Ticket(client, name, options, lease);
     try {
-      const holder = await ticket.enqueue(signal);
-      if (holder !== null) {
-        blocked(`it was held by ${describe(holder)} when this client joined the queue`);
-        await ticket.waitForPredecessors(signal);
+      const holders = await ticket.enqueue(signal);
+      if (holders[0] !== undefined) {
+        blocked(`it was held by ${describe(holders[0])} when this client joined the queue`);
+        await ticket.waitForPredecessors(holders, signal);
       }
       return ticket;
     } catch (error) {
-      const left = ticket.leave();
-      // A caller that retries at once must not find its own ticket in the queue.
-      if (!signal.aborted && !isTransient(error, RECIPE_FAILURES)) await left;
+      if (signal.aborted) await waitAtMost(LEAVE_WAIT_MS, ticket.leave());
+      else if (!isTransient(error, RECIPE_FAILURES)) await ticket.leave();
+      else {
+        abandoned = lease.id;
+        void ticket.leave({ revoke: true });
+      }
       throw error;
     }
   });
-}
-
-/** The keys of a queue. JavaScript callers can pass bytes, which must convert to text without loss. */
-export function queueOf(name: string): KeyRange {
-  const given: unknown = name;
-  if (ArrayBuffer.isView(given) && textOf(given as Uint8Array) !== String(name)) {
-    const message =
-      'the name of a lock or election must be a string; for a binary name, use a namespace';
-    throw new ClientError('invalid-argument', message);
-  }
-  return prefix(`${name}/`);
 }
 
 /** One contender's key in the queue, first as a waiter and then as a holder. */
 export class Ticket {
   readonly name: string;
   readonly key: string;
-  readonly lease: Lease;
+  /** Replaced only while the ticket waits, by another object for the same lease. */
+  lease: Lease;
   /** The create revision of the key; 0 before `enqueue`. */
   revision = 0;
   readonly #client: RecipeClient;
   readonly #options: TicketOptions;
   /** The last revision at which this ticket is known to have held the lock. */
   #heldAt = 0;
-  /** The revision at which a semaphore's ticket wrote its key as a holder. */
+  /** The revision at which the ticket wrote its key as a holder, if it did. */
   #admittedAt = 0;
+  /** False if a recovery has brought back a predecessor. Empty if the ticket never had to wait. */
+  #admission: readonly Condition[] = [];
+  /** True if `#admission` requires that no key under the name is older. */
+  #isOldest = false;
   #putOutcomeUnknown = false;
   #left: Promise<void> | null = null;
-  readonly #disown: () => void;
+  #disown: () => void;
 
   constructor(client: RecipeClient, name: string, options: TicketOptions, lease: Lease) {
     this.#client = client;
@@ -102,86 +109,110 @@ export class Ticket {
     this.name = name;
     this.key = `${name}/${hexId(lease.id)}`;
     this.lease = lease;
-    this.#disown = client.space.owned.add(client.space.toStoredKey(this.key), lease);
+    this.#disown = this.#own();
   }
 
-  /**
-   * Refers to the keys in this ticket's namespace, whichever namespace runs the transaction. A comparison
-   * cannot count older keys, so a semaphore requires the write that followed their deletion instead.
-   */
+  #own(): () => void {
+    const { space } = this.#client;
+    return space.owned.add(space.toStoredKey(this.key), this.lease);
+  }
+
+  /** Refers to the keys in this ticket's namespace, whichever namespace runs the transaction. */
   get held(): Condition {
-    const conditions = [
-      when(this.key).createRevision.is(this.revision),
-      this.#options.holders === 1
-        ? when(queueOf(this.name)).createRevision.isAbove(this.revision - 1)
-        : when(this.key).revision.isAbove(this.#admittedAt - 1),
-    ];
+    const conditions = [when(this.key).createRevision.is(this.revision), ...this.#admission];
     return { compare: () => conditions.flatMap(({ compare }) => compare(this.#client.space)) };
   }
 
-  /** Creates the key. Returns null if this ticket now holds the lock, and otherwise the oldest holder. */
-  async enqueue(signal: AbortSignal): Promise<Entry | null> {
+  /** Creates the key. Returns the holders, or nothing if this ticket is one of them. */
+  async enqueue(signal: AbortSignal, isQueueEmpty = false): Promise<readonly Entry[]> {
     const { value, holders, wait } = this.#options;
+    const { kv } = this.#client;
     const queue = queueOf(this.name);
-    const listHolders = list(queue, { limit: holders, sort: { by: 'createRevision' } });
+    const oldest = { limit: holders, sort: { by: 'createRevision' } } as const;
+    // A contender that will not wait stays out of a non-empty queue, so it delays no other waiter.
+    const mayJoin = wait || holders > 1 || isQueueEmpty;
     this.#putOutcomeUnknown = true;
-    const txn = await this.#client.kv.txn(
+    const txn = await kv.txn(
       {
-        // A contender that will not wait stays out of a non-empty queue, so it delays no other waiter.
-        if: [when(wait || holders > 1 ? this.key : queue).isMissing()],
-        do: [put(this.key, value, { lease: this.lease }), listHolders],
+        if: [when(mayJoin ? this.key : queue).isMissing()],
+        do: [put(this.key, value, { lease: this.lease }), list(queue, oldest)],
         // If a recovery has brought the key back, its token is too low to be used again.
-        else: [del(this.key), listHolders],
+        else: [del(this.key), list(queue, oldest)],
       },
       { signal },
     );
     this.#putOutcomeUnknown = false;
-    const { entries } = txn.results[1];
-    const holder = entries[0] as Entry;
-    if (!txn.succeeded) {
-      if (txn.results[0].deleted > 0) return this.enqueue(signal);
-      throw takenError(this.name, holder);
-    }
-    this.revision = txn.revision;
-    if (entries.some(({ createRevision }) => createRevision === this.revision)) {
+    if (txn.succeeded) this.revision = txn.revision;
+    else if (txn.results[0].deleted > 0) return this.enqueue(signal, isQueueEmpty);
+    const listed = txn.results[1];
+    const found = await listWaiters(this.#client, this.name, oldest, { signal }, listed);
+    if (found.entries.some((entry) => this.#isOwn(entry))) {
       this.#heldAt = this.revision;
-      return null;
+      return [];
     }
+    const [holder] = found.entries;
+    if (holder === undefined && !txn.succeeded) return this.enqueue(signal, true);
+    if (holder === undefined) throw lostError(this.key);
     if (!wait) throw takenError(this.name, holder);
-    return holder;
+    return found.entries;
   }
 
-  /** Resolves when this ticket holds the lock. Rejects with code `lost` if its key is deleted. */
-  async waitForPredecessors(signal: AbortSignal): Promise<void> {
-    const { holders } = this.#options;
-    const either = new LinkedAbortController(signal, this.lease.signal);
+  /**
+   * Resolves when this ticket holds the lock. It keeps its place through an outage of any length, and
+   * rejects with code `lost` or `not-found` only if the cluster reports that its key or lease is gone.
+   */
+  async waitForPredecessors(holders: readonly Entry[], signal: AbortSignal): Promise<void> {
+    let predecessors: readonly Entry[] | null = holders;
+    while (predecessors !== null) {
+      const known: readonly Entry[] = predecessors;
+      predecessors = await retry(
+        () => this.#advance(known, signal),
+        backoffMs,
+        (error) => isTransient(error, SERVER_FAILURES),
+        signal,
+      );
+    }
+  }
+
+  /** Returns null if this ticket holds the lock, and otherwise the predecessors that it has waited for. */
+  async #advance(known: readonly Entry[], stop: AbortSignal): Promise<readonly Entry[] | null> {
+    // A restarted cluster extends all leases, so one that has run out on this clock may still exist.
+    if (isTransient(this.lease.signal.reason, ['lost'])) {
+      this.lease = await this.#client.leasePool.resume(this.lease, stop);
+      this.#disown = this.#own();
+    }
+    const either = new LinkedAbortController(stop, this.lease.signal);
+    const { signal } = either;
     try {
-      for (;;) {
-        let found = await this.#read(either.signal);
-        if (holders > 1 && this.#holds(found)) found = await this.#admit(either.signal);
-        if (this.#holds(found)) {
-          this.#heldAt = found.revision;
-          return;
-        }
-        const [own, ...predecessors] = found.entries;
-        if (!this.#isOwn(own)) throw lostError(this.key);
-        this.#rejectKeysWithoutLease(predecessors);
-        // This ticket cannot become a holder before one of its direct predecessors is deleted.
-        const keys = predecessors.map(({ keyBytes }) => keyBytes);
-        await waitForChange(this.#client, keys, {
-          after: found.revision,
-          only: 'delete',
-          limitMs: this.lease.ttl * 1_000 * Math.max(1, found.count / QUEUE_READS_PER_TTL),
-          signal: either.signal,
-        });
+      let found = await this.#read(signal);
+      if (this.#holds(found)) found = await this.#admit(found, known, signal);
+      if (this.#holds(found)) {
+        this.lease.signal.throwIfAborted();
+        this.#heldAt = found.revision;
+        return null;
       }
+      const [own, ...predecessors] = found.entries;
+      if (!this.#isOwn(own)) throw lostError(this.key);
+      this.#rejectKeysWithoutLease(predecessors);
+      known = predecessors;
+      // This ticket cannot become a holder before one of its direct predecessors is deleted.
+      const keys = predecessors.map(({ keyBytes }) => keyBytes);
+      await waitForChange(this.#client, keys, {
+        after: found.revision,
+        only: 'delete',
+        limitMs: this.lease.ttl * 1_000 * Math.max(1, found.count / QUEUE_READS_PER_TTL),
+        signal,
+      });
+    } catch (error) {
+      if (error !== this.lease.signal.reason || !isTransient(error, ['lost'])) throw error;
     } finally {
       either.end();
     }
+    return known;
   }
 
   /** Selects this ticket's key, followed by its direct predecessors. */
-  get #position(): ListOptions {
+  get #position(): WaiterQuery {
     return {
       maxCreateRevision: this.revision,
       sort: { by: 'createRevision', descending: true },
@@ -189,46 +220,59 @@ export class Ticket {
     };
   }
 
-  #read(signal: AbortSignal): Promise<ListResult> {
-    const options = { ...this.#position, signal, timeoutMs: Infinity };
-    return this.#client.kv.list(queueOf(this.name), options);
+  #read(signal: AbortSignal): Promise<Waiters> {
+    return listWaiters(this.#client, this.name, this.#position, { signal });
   }
 
-  /** Writes the key again for `held`, and reads the position in the same revision. */
-  async #admit(signal: AbortSignal): Promise<ListResult> {
-    this.#putOutcomeUnknown = true;
-    const txn = await this.#client.kv.txn(
-      {
-        if: [when(this.key).createRevision.is(this.revision)],
-        do: [
-          put(this.key, this.#options.value, { lease: this.lease }),
-          list(queueOf(this.name), this.#position),
-        ],
-      },
-      { signal, timeoutMs: Infinity },
-    );
-    this.#putOutcomeUnknown = false;
-    if (!txn.succeeded) throw lostError(this.key);
-    this.#admittedAt = txn.revision;
-    return txn.results[1];
+  /**
+   * Chooses the condition that shows that the wait has ended, and returns the position. A comparison can
+   * neither count older keys nor skip those that are not waiters, so in general, the ticket writes its key
+   * again. If there is no space for that, the condition names the predecessors that it last waited for.
+   */
+  async #admit(found: Waiters, known: readonly Entry[], signal: AbortSignal): Promise<Waiters> {
+    const queue = queueOf(this.name);
+    this.#isOldest = this.#options.holders === 1 && !found.hasOtherKeys;
+    if (this.#isOldest) {
+      this.#admission = [when(queue).createRevision.isAbove(this.revision - 1)];
+      return found;
+    }
+    const rewrite = put(this.key, this.#options.value, { lease: this.lease });
+    const unchanged = when(this.key).createRevision.is(this.revision);
+    try {
+      const txn = await this.#client.kv.txn(
+        { if: [unchanged], do: [rewrite, list(queue, this.#position)] },
+        { signal },
+      );
+      if (!txn.succeeded) throw lostError(this.key);
+      this.#admittedAt = txn.revision;
+      this.#admission = [when(this.key).revision.isAbove(txn.revision - 1)];
+      return await listWaiters(this.#client, this.name, this.#position, { signal }, txn.results[1]);
+    } catch (error) {
+      if (!isTransient(error, NO_SPACE) || isTransient(error, SERVER_FAILURES)) throw error;
+      const remaining = new Set(found.entries.map(({ createRevision }) => createRevision));
+      this.#admission = known
+        .filter(({ createRevision }) => !remaining.has(createRevision))
+        .map((gone) => when(gone.keyBytes).createRevision.isNot(gone.createRevision));
+      return found;
+    }
   }
 
   #isOwn(entry: Entry | undefined): entry is Entry {
     return entry?.createRevision === this.revision && entry.lease === this.lease.id;
   }
 
-  #holds({ entries }: ListResult): boolean {
+  #holds({ entries }: Waiters): boolean {
     return this.#isOwn(entries[0]) && entries.length <= this.#options.holders;
   }
 
-  /** Such a key is application data under the lock's prefix. etcd's own clients would wait forever. */
+  /** A holder has overwritten its key without its lease. etcd's own clients would wait forever. */
   #rejectKeysWithoutLease(entries: readonly Entry[]): void {
     const entry = entries.find(({ lease }) => lease === 0n);
     if (entry === undefined) return;
     throw new ClientError(
       'failed-precondition',
       `key "${entry.key}" has no lease and would block "${this.name}" forever; ` +
-        `move it out of "${this.name}/" or choose another name`,
+        'delete it once its holder has stopped',
     );
   }
 
@@ -247,7 +291,8 @@ export class Ticket {
         if (found === undefined) continue;
         const [own] = found.entries;
         if (!this.#isOwn(own)) return lostError(this.key);
-        if (!this.#holds(found) || own.revision < this.#admittedAt) {
+        const isOvertaken = !this.#holds(found) || (this.#isOldest && found.hasOtherKeys);
+        if (isOvertaken || own.revision < this.#admittedAt) {
           return lostError(this.key, 'the cluster was recovered to a state before it was acquired');
         }
         this.#heldAt = found.revision;
@@ -258,14 +303,14 @@ export class Ticket {
   }
 
   /** Leaves the queue. Never rejects: if the cluster is unreachable, the key expires with its lease. */
-  leave(): Promise<void> {
-    return (this.#left ??= this.#leave());
+  leave({ revoke = false } = {}): Promise<void> {
+    return (this.#left ??= this.#leave(revoke));
   }
 
-  async #leave(): Promise<void> {
+  async #leave(revoke: boolean): Promise<void> {
     const { lease } = this;
     this.#disown();
-    if (this.#putOutcomeUnknown || lease.signal.aborted) return revokeQuietly(lease);
+    if (revoke || this.#putOutcomeUnknown || lease.signal.aborted) return revokeQuietly(lease);
     try {
       if (this.revision > 0) await this.#client.kv.delete(this.key);
     } catch (error) {

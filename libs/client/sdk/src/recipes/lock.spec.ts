@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { until } from '@conclave/testkit/until';
-import { Client, ClientError, prefix, put, when } from '../index.js';
+import { Client, ClientError, type Lock, prefix, put, when } from '../index.js';
 import { MemoryMember } from '../testing/memory-member.js';
 
 let member: MemoryMember;
@@ -163,12 +163,94 @@ test('a semaphore limits its holders, and each release admits one waiter', async
   await expect(one.acquire('s', { holders: 0 })).rejects.toBeInstanceOf(ClientError);
 });
 
-test('rejects a key without a lease that would block the queue forever', async () => {
-  await one.kv.put('jobs/report', 'x');
-  const blocked = one.acquire('jobs');
-  await expect(blocked).rejects.toThrow('key "jobs/report" has no lease');
-  expect(await queueKeys('jobs')).toEqual(['jobs/report']);
+test("rejects a holder's key that has lost its lease, and would block forever", async () => {
+  await one.kv.put('jobs/694d77aa9e38260f', 'x');
+  await expect(one.acquire('jobs')).rejects.toThrow('key "jobs/694d77aa9e38260f" has no lease');
+  expect(await queueKeys('jobs')).toEqual(['jobs/694d77aa9e38260f']);
 });
+
+describe.each([1, 2])('with %d holders, data and a held lock under the name', (holders) => {
+  const passes = async ({ held }: Lock): Promise<boolean> =>
+    (await one.kv.txn({ if: [held] })).succeeded;
+  const acquireAll = (wait: boolean): Promise<Lock[]> =>
+    Promise.all(Array.from({ length: holders }, () => one.acquire('a', { holders, wait })));
+  let nested: Lock;
+  beforeEach(async () => {
+    await one.kv.txn({ do: [put('a/progress', '1'), put('a/b/c', '2'), put('a/', '3')] });
+    nested = await two.acquire('a/b');
+  });
+
+  test.each([true, false])('do not delay a contender with wait: %s', async (wait) => {
+    const locks = await acquireAll(wait);
+    for (const lock of [...locks, nested]) expect(await passes(lock)).toBe(true);
+    const rejected = two.acquire('a', { holders, wait: false });
+    await expect(rejected).rejects.toMatchObject({
+      code: 'taken',
+      message: expect.stringMatching(/held by a\/\w{15,}$/),
+    });
+  });
+
+  test('do not hide a holder from a waiter, or a loss from a holder', async () => {
+    const [first] = (await acquireAll(true)) as [Lock];
+    await one.kv.txn({ do: [put('a/x', ''), put('a/y', ''), put('a/z', '')] });
+    const watchers = member.member.watches.watcherCount;
+    const waiting = two.acquire('a', { holders });
+    await until(() => member.member.watches.watcherCount === watchers + holders);
+    const { signal } = first;
+    await one.kv.delete(first.key);
+    const next = await waiting;
+    await until(() => signal.aborted);
+    expect({ first: await passes(first), next: await passes(next) }).toEqual({
+      first: false,
+      next: true,
+    });
+    expect(next.signal.aborted).toBe(false);
+  });
+});
+
+test('a key with a lease of an unknown recipe is a holder, behind any amount of data', async () => {
+  for (let page = 0; page < 11; page++) {
+    await one.kv.txn({ do: Array.from({ length: 100 }, (_, i) => put(`a/${page}-${i}`, '')) });
+  }
+  await one.kv.put('a/other', 'host-7', { ttl: 60 });
+  await expect(two.acquire('a', { wait: false })).rejects.toThrow('held by host-7');
+});
+
+test('a canceled waiter has left the queue when it rejects', async () => {
+  const lock = await one.acquire('a');
+  const control = new AbortController();
+  const waiting = two.acquire('a', { signal: control.signal });
+  await until(() => member.member.watches.watcherCount === 1);
+  control.abort();
+  await waiting.catch(() => two.close());
+  expect(await queueKeys('a')).toEqual([lock.key]);
+});
+
+test.each<[string, (signal: AbortSignal) => unknown]>([
+  ['aborted', (signal) => signal.aborted],
+  ['reason', (signal) => signal.reason !== undefined],
+  ['throwIfAborted', (signal) => throws(() => signal.throwIfAborted())],
+])('after a blocked event loop, %s shows the loss before any timer runs', async (_, isLost) => {
+  const { signal } = await one.acquire('a', { ttl: 60 });
+  const start = performance.now();
+  const wall = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000);
+  const clock = jest.spyOn(performance, 'now').mockReturnValue(start + 30_000);
+  const early = isLost(signal);
+  clock.mockReturnValue(start + 60_000);
+  const late = isLost(signal);
+  for (const mock of [wall, clock]) mock.mockRestore();
+  expect({ early, late }).toEqual({ early: false, late: true });
+  expect(signal.reason).toMatchObject({ code: 'lost' });
+});
+
+function throws(action: () => void): boolean {
+  try {
+    action();
+    return false;
+  } catch {
+    return true;
+  }
+}
 
 test('locks in different namespaces are independent', async () => {
   const lock = await one.namespace('app/').acquire('a');

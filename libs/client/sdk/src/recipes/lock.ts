@@ -1,4 +1,5 @@
 /** Distributed locks and semaphores, built on the queue in `lock-queue.ts`. */
+import { checkBeforeRead } from '../calls/abort.js';
 import { ClientError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
 import type { Value } from '../key-space.js';
@@ -63,7 +64,8 @@ export class Lock {
 
   /**
    * Aborts with code `lost` as soon as the lock may have been lost, or with code `closed` when the client
-   * is closed. `release()` does not abort it.
+   * is closed. It is accurate even immediately after the event loop was blocked. `release()` does not
+   * abort it.
    */
   get signal(): AbortSignal {
     if (!this.#isWatched) this.#watch();
@@ -71,8 +73,7 @@ export class Lock {
   }
 
   /**
-   * Milliseconds until the lock's lease can expire if no further renewal succeeds. Unlike `signal`, it is
-   * accurate immediately after the process was paused.
+   * Milliseconds until the lock's lease can expire if no further renewal succeeds.
    */
   get remainingMs(): number {
     return this.signal.aborted ? 0 : this.#ticket.lease.remainingMs;
@@ -93,6 +94,7 @@ export class Lock {
   /** The lease reports its own expiry, but only the store shows that the key was deleted or overtaken. */
   #watch(): void {
     this.#isWatched = true;
+    checkBeforeRead(this.#end.signal, () => this.#ticket.lease.checkExpiry());
     this.#ticket.lost(this.#released.signal).then(
       (reason) => {
         this.#end.abort(reason);

@@ -8,8 +8,8 @@ export interface WaitOptions {
   readonly signal?: AbortSignal | undefined;
   /**
    * Total time limit in milliseconds, after which the call rejects with code `timeout`. By default, the
-   * call waits indefinitely once it has joined the queue, and fails if it cannot join within the
-   * client's `timeoutMs` (at least 5,000).
+   * call waits indefinitely once it has joined the queue. A lock, and a campaign with `wait: false`, fail
+   * if they cannot join within the client's `timeoutMs` (at least 5,000).
    */
   readonly timeoutMs?: number | undefined;
 }
@@ -56,6 +56,13 @@ export class LinkedAbortController implements Abortable {
     this.clearTimer();
     for (const signal of this.#signals) offAbort(signal, this);
   }
+}
+
+/** Resolves when `work`, which must not reject, has finished, or after `ms`. */
+export async function waitAtMost(ms: number, work: Promise<void>): Promise<void> {
+  const finished = new AbortController();
+  await Promise.race([work, pause(ms, finished.signal)]);
+  finished.abort();
 }
 
 /** Resolves after `ms`, or rejects with the signal's reason. */

@@ -13,5 +13,8 @@ export interface RecipeClient {
   /** @internal */
   readonly space: KeySpace;
   /** @internal */
-  readonly caller: Pick<Caller, 'settings' | 'credentials' | 'lastFailure' | 'state' | 'ownWrites'>;
+  readonly caller: Pick<
+    Caller,
+    'call' | 'settings' | 'credentials' | 'lastFailure' | 'state' | 'ownWrites'
+  >;
 }

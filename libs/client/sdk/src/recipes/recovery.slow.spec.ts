@@ -58,7 +58,12 @@ test('a waiter queues again if the recovery has lost its key', async () => {
   expect(await passes(await sim.settle(waiting))).toBe(true);
 });
 
-test.each([1, 3])('of %d holders, the one whose predecessor returns is lost', async (holders) => {
+test.each([
+  { holders: 1, data: 'other' },
+  { holders: 1, data: 'job/data' },
+  { holders: 3, data: 'other' },
+])('a holder is lost if its predecessor returns: %j', async ({ holders, data }) => {
+  await sim.settle(one.kv.put(data, ''));
   const options = { ttl, holders };
   const before: Lock[] = [];
   while (before.length < holders) before.push(await sim.settle(one.acquire('job', options)));
@@ -120,6 +125,12 @@ describe('without a recovery, a registration', () => {
     await sim.settle(one.key('service/a').put('draining'));
     await sim.run(500);
     expect(await valueOf('service/a')).toBe('draining');
+  });
+
+  test('that several workers share is not rewritten', async () => {
+    for (let i = 0; i < 4; i++) await sim.settle(sim.client().register('web', 'host', { ttl: 2 }));
+    await sim.run(6_000);
+    expect(await sim.settle(two.kv.get('web'))).toMatchObject({ version: 4 });
   });
 
   test('yields to a newer instance without writing, and returns after it', async () => {

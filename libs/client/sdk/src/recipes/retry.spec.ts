@@ -29,10 +29,9 @@ type Call = (client: Client, options: Pick<WaitOptions, 'timeoutMs'> & object) =
 
 describe.each<[string, Call]>([
   ['acquire lock "a"', (client, options) => client.lock('a', options, () => {})],
-  ['win election "a"', (client, options) => client.election('a').campaign('', options)],
   [
     'win election "a"',
-    (client, options) => client.election('a').runAsLeader('', options, () => {}),
+    (client, options) => client.election('a').campaign('', { ...options, wait: false }),
   ],
   ['register "a"', (client, options) => client.register('a', '', options as object)],
 ])('%s', (action, call) => {
@@ -64,6 +63,13 @@ describe.each<[string, Call]>([
       afterMs: 8_000,
     });
   });
+});
+
+test('a campaign fails at an explicit timeoutMs', async () => {
+  const leading = unreachable('refused')
+    .election('a')
+    .runAsLeader('', { timeoutMs: 300 }, () => {});
+  expect(await failureOf(leading)).toMatchObject({ code: 'timeout', afterMs: 300 });
 });
 
 test.each<[string, Call]>([

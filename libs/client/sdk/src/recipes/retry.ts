@@ -8,14 +8,9 @@ import { OUTAGE, isTransient, retry } from '../calls/transient.js';
 
 /** Long enough for a leader election or a restart, even if the client's request timeout is shorter. */
 const MIN_RETRY_MS = 5_000;
+export const SERVER_FAILURES = [...OUTAGE, 'rate-limited', EtcdError.TOO_MANY_REQUESTS];
 /** `not-found` means that a lease expired before the client noticed. */
-export const RECIPE_FAILURES = [
-  ...OUTAGE,
-  'lost',
-  'not-found',
-  'rate-limited',
-  EtcdError.TOO_MANY_REQUESTS,
-];
+export const RECIPE_FAILURES = [...SERVER_FAILURES, 'lost', 'not-found'];
 const MAX_CONFLICTS = 32;
 const CONFLICT_BASE_DELAY_MS = 4;
 const CONFLICT_MAX_DELAY_MS = 250;
@@ -78,6 +73,11 @@ export async function retryTransient<T>(
         'warn',
         `cannot ${action}: the password was rejected; waiting for a new one`,
       );
+    // Without a time limit, nothing else would reveal a wrong endpoint or certificate.
+    if (limitMs === Infinity && isTransient(error) && !isTransient(lastError)) {
+      const { message } = error as ClientError;
+      client.space.logger.warn(`@conclave/client: cannot ${action} yet; retrying: ${message}`);
+    }
     blockedBy = null;
     lastError = error as ClientError;
     return true;
