@@ -17,7 +17,7 @@ import { ETCDUTL_COMMANDS } from './etcdutl/definitions.js';
 import { HELP_COMMANDS } from './help/definitions.js';
 import { KEYS_COMMANDS } from './keys/definitions.js';
 import { LEASE_COMMANDS } from './lease/definitions.js';
-import { LOCK_COMMANDS } from './lock/definitions.js';
+import { GUARD_COMMANDS, LOCK_COMMANDS } from './lock/definitions.js';
 import { LOG_DUMP_COMMANDS } from './log-dump/definitions.js';
 import { MIGRATE_COMMANDS } from './migrate/definitions.js';
 import { MIRROR_COMMANDS } from './mirror/definitions.js';
@@ -32,6 +32,7 @@ export const COMMANDS: readonly Command[] = [
   ...KEYS_COMMANDS,
   ...LEASE_COMMANDS,
   ...LOCK_COMMANDS,
+  ...GUARD_COMMANDS,
   ...REGISTER_COMMANDS,
   ...CLUSTER_COMMANDS,
   ...QUOTA_COMMANDS,

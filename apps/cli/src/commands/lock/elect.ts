@@ -5,7 +5,7 @@ import { ElectionService, RangeResponse } from '@conclave/wire';
 import { ArgumentError } from '../../shared/subcommand/errors.js';
 import { type EtcdctlContext, etcdctlCommand } from '../../shared/subcommand/etcdctl-command.js';
 import { ELECT } from './flags.js';
-import { DEFAULT_TTL_SECONDS, withSession } from './lock-session.js';
+import { DEFAULT_TTL_SECONDS, showAndHold, withLock } from './hold-lock.js';
 
 const RETRY_MS = 500;
 
@@ -30,20 +30,10 @@ export const electCommand = etcdctlCommand({
     proposal === null ? observe(name, context) : campaign(name, proposal, context),
 });
 
-function campaign(
-  name: Uint8Array,
-  value: Uint8Array,
-  { endpoints, printer, err }: EtcdctlContext,
-): Promise<void> {
-  return withSession(endpoints, DEFAULT_TTL_SECONDS, async (session) => {
-    const request = { name, value, lease: session.lease.id };
-    const { leader } = await session.acquire(ElectionService.campaign, request);
-    const { key } = assertDefined(leader, 'a completed campaign returns the leader key');
-    const lost = (): void =>
-      err.print('Warning: the leadership was lost; another client may now lead');
-    printer.show(RangeResponse, await session.confirm(key, lost));
-    await session.hold('elect: session expired');
-  });
+function campaign(name: Uint8Array, value: Uint8Array, context: EtcdctlContext): Promise<void> {
+  return withLock(context, name, { ttl: DEFAULT_TTL_SECONDS, value }, (held) =>
+    showAndHold(context, held, 'elect: session expired'),
+  );
 }
 
 /**

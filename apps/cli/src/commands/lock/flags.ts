@@ -5,6 +5,9 @@ export const LOCK = flagsOf([
   ['ttl', 'TTL', '10', 'seconds, or a duration, after which an unrenewed lock is released'],
 ]);
 
+/** The hidden subcommand that `lock` starts beside its command. */
+export const GUARD_COMMAND = '__lock-guard';
+
 export const ELECT = flagsOf([
   ['listen', '', '', 'observe the election instead of campaigning', 'l'],
 ]);

@@ -35,7 +35,7 @@ export class SupervisedCommand {
   constructor(command: readonly string[]) {
     for (const signal of RELAYED) process.on(signal, this.send);
     process.on('exit', this.#terminate);
-    this.exited = runCommand(command, {}, (child) => (this.#child = child)).finally(
+    this.exited = runCommand(command, {}, { onSpawn: (child) => (this.#child = child) }).finally(
       () => (this.#child = null),
     );
   }

@@ -25,16 +25,22 @@ export interface ChildResult {
   readonly failure: string | null;
 }
 
+interface CommandOptions {
+  readonly onSpawn?: (child: ChildProcess) => void;
+  /** Gives the command a session and a process group of its own, without a terminal. */
+  readonly detached?: boolean;
+}
+
 export function runCommand(
   command: readonly string[],
   environment: Readonly<Record<string, string>>,
-  onSpawn?: (child: ChildProcess) => void,
+  { onSpawn, detached = false }: CommandOptions = {},
 ): Promise<ChildResult> {
   // Node.js resets the signals of a child, which would otherwise inherit the effect of nohup.
   const [file = '', ...args] = isHangUpIgnored() ? ['nohup', ...command] : command;
   return new Promise((resolve) => {
     const env = { ...process.env, ...environment };
-    const child = spawn(file, args, { stdio: ['ignore', 'inherit', 'inherit'], env });
+    const child = spawn(file, args, { stdio: ['ignore', 'inherit', 'inherit'], env, detached });
     onSpawn?.(child);
     child.on('error', ({ code, message }: NodeJS.ErrnoException) => {
       const isMissing = code === 'ENOENT' && !file.includes('/');

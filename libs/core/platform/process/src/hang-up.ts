@@ -33,7 +33,7 @@ function writesToFile(): boolean {
   return output.isFile() || output.isCharacterDevice();
 }
 
-function hasControllingTerminal(): boolean {
+export function hasControllingTerminal(): boolean {
   try {
     closeSync(openSync('/dev/tty', constants.O_RDONLY | constants.O_NONBLOCK));
     return true;

@@ -63,7 +63,12 @@ export {
   isTypo,
   prefixedVariables,
 } from './flags/ignored-settings.js';
-export { ignoreHangUpIfDetached, isHangUpIgnored, stopSignals } from './hang-up.js';
+export {
+  hasControllingTerminal,
+  ignoreHangUpIfDetached,
+  isHangUpIgnored,
+  stopSignals,
+} from './hang-up.js';
 export { heartbeat } from './heartbeat.js';
 export { SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from './host.js';
 export {
