@@ -35,6 +35,19 @@ beforeAll(async () => {
 afterEach(() => jest.restoreAllMocks());
 afterAll(() => cluster?.stop());
 
+test('the cron job runs once, however many hosts start it', async () => {
+  const { code } = snippetsOf('docs/guides/developers/sdk.md').find((one) =>
+    one.code.includes('cron/'),
+  )!;
+  const job = new AsyncFunction('client', 'put', 'console', code);
+  const log = jest.fn();
+  const hosts = Array.from({ length: 8 }, () => new sdk.Client(cluster.endpoints));
+  // The day must not change during the test.
+  jest.spyOn(Date.prototype, 'toISOString').mockReturnValue('2000-01-01');
+  await Promise.all(hosts.map((host) => job(host, sdk.put, { log }).finally(() => host.close())));
+  expect(log).toHaveBeenCalledTimes(1);
+});
+
 test.each(
   ['README.md', 'docs/guides/developers/sdk.md', 'libs/client/sdk/migrate-from-etcd3.md'].flatMap(
     snippetsOf,
