@@ -2,15 +2,21 @@
 
 Usage: python3 service.py NAME. See README.md for the variables.
 """
-import logging, os, signal, sys, threading, time
+
+import logging
+import os
+import signal
+import sys
+import threading
+import time
+
 import conclave
 
 logging.basicConfig(level=logging.INFO, format="%(message)s", stream=sys.stdout)
 signal.signal(signal.SIGTERM, lambda *_: sys.exit())
-client = conclave.Client()
 
 
-def follow_config():
+def follow_config(client: conclave.Client) -> None:
     try:
         for config in client.follow("config/"):
             logging.info("config %s", " ".join(sorted(f"{key}={value}" for key, value in config.items())))
@@ -19,14 +25,12 @@ def follow_config():
         os._exit(1)
 
 
-threading.Thread(target=follow_config, daemon=True).start()
-with client.register(f"services/{sys.argv[1]}", "10.0.0.5:8080"):
+with conclave.Client() as client, client.register(f"services/{sys.argv[1]}", "10.0.0.5:8080"):
+    threading.Thread(target=follow_config, args=[client]).start()
     while True:
         try:
-            value, etag = client.get("counter")
-            count = int(value or 0) + 1
-            if client.put("counter", str(count), if_match=etag, create=etag is None):
-                logging.info("count %d", count)
+            count = client.update("counter", lambda value: str(int(value or 0) + 1))
+            logging.info("count %d", int(count))
         except conclave.Error as error:
             logging.warning("cannot count: %s", error)
         time.sleep(1)

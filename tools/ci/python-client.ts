@@ -6,12 +6,18 @@ import { install } from './prerequisites.js';
 /** What pip needs to install the package. */
 const WHEELS = ['flit_core==4.2.0', 'httpx2'];
 const IN_PACKAGE = 'cd libs/client/python &&';
+const SOURCES = [
+  '.',
+  '../../../examples/http/service.py',
+  '../../../apps/e2e/src/testing/conformance/*.py',
+].join(' ');
+const LINTED = `--config pyproject.toml ${SOURCES}`;
 
 /** They need `CLIENT_TOOLS` on the PATH. */
 export const PYTHON_COMMANDS = [
-  `${IN_PACKAGE} ruff check --no-cache && ruff format --no-cache --diff`,
-  `${IN_PACKAGE} mypy --cache-dir=/dev/null conclave`,
-  `${IN_PACKAGE} python3 -B -m unittest discover -s tests`,
+  `${IN_PACKAGE} ruff check --no-cache ${LINTED} && ruff format --no-cache --diff ${LINTED}`,
+  `${IN_PACKAGE} mypy --cache-dir=/dev/null ${SOURCES}`,
+  `${IN_PACKAGE} pytest --quiet`,
 ];
 
 export function installClientTools(): boolean {

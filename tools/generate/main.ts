@@ -24,7 +24,6 @@ const GENERATORS: Readonly<Record<string, Generator>> = {
   metrics: async () => page('metrics', (await import('./metrics-page.js')).metricsPage()),
   errors: async () => page('errors', (await import('./errors-page.js')).errorsPage()),
   sdk: async () => page('sdk', (await import('./sdk-page.js')).sdkPage()),
-  clients: async () => (await import('./single-file-clients.js')).singleFileClients(),
 };
 
 function isCurrent(file: string, text: string): boolean {

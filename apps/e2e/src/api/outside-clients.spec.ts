@@ -1,6 +1,7 @@
 /** Standard HTTP clients with their defaults. CI runs this file on every supported Node.js version. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { CLIENT_PYTHON } from '../testing/client-tools.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { run } from '../testing/process.js';
@@ -36,10 +37,10 @@ test('Java, curl and Python write and read at a member and a gateway', async () 
   for (const { clientUrl, process } of servers) {
     const env = {
       ENDPOINTS: clientUrl,
-      PYTHONPATH: join(REPO_ROOT, 'examples/http'),
+      PYTHONPATH: join(REPO_ROOT, 'libs/client/python'),
       no_proxy: '127.0.0.1',
     };
-    expect(await run('/usr/bin/python3', ['-c', PYTHON], { env })).toMatchObject({ code: 0 });
+    expect(await run(CLIENT_PYTHON, ['-c', PYTHON], { env })).toMatchObject({ code: 0 });
     for (const version of ['--http1.0', '--http2', '--http2-prior-knowledge']) {
       const curl = (...args: string[]) => run('curl', ['-sSf', version, ...args], { env });
       await curl('-d', `{"key":"aw==","value":"${btoa(version)}"}`, `${clientUrl}/v3/kv/put`);

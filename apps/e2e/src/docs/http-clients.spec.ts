@@ -16,6 +16,7 @@ jest.setTimeout(900_000);
 /** Compiling Go's HTTP client takes longer than the tests. */
 const LANGUAGES = isExhaustive ? ['python', 'go'] : ['python'];
 const WAITERS = 200;
+const FIRST_HOLDER = 'the-holder-before-all-waiters';
 
 let cluster: TestCluster;
 let admin: Client;
@@ -95,7 +96,7 @@ describe.each(LANGUAGES)('in %s', (language) => {
   /** Returns a check that the registration and the lock are renewed again, and have never expired. */
   async function serve(): Promise<() => Promise<void>> {
     start('serve');
-    await until('all keys exist', async () => (await admin.kv.count(prefix(''))) === 3);
+    await until('all keys exist', async () => (await admin.kv.count(prefix(''))) === 2);
     await Promise.all([printed('held'), printed('config 0')]);
     const { revision } = await admin.kv.list(prefix(''));
     return async () => {
@@ -111,15 +112,15 @@ describe.each(LANGUAGES)('in %s', (language) => {
 
   test(`${WAITERS} waiters get the lock in turn, with two requests each`, async () => {
     await admin.kv.put('jobs/count', '');
-    // The clients of release 0.6 hold a lock in this way.
-    const held = await fetch(`${cluster.members[0]!.clientUrl}/api/keys/jobs/lock?ttl=600`, {
+    const lock = `/api/locks/jobs/lock?ttl=600&id=${FIRST_HOLDER}`;
+    const held = await fetch(cluster.members[0]!.clientUrl + lock, {
       method: 'PUT',
       headers: { authorization: `Basic ${btoa('root:secret')}` },
     });
     expect(held.ok).toBe(true);
     start('queue');
     await until('all are waiting', () => awaited.size >= WAITERS, 300_000);
-    await admin.kv.delete('jobs/lock');
+    await admin.kv.delete(`jobs/lock/${FIRST_HOLDER}`);
     await driver.ended;
     const { entries } = await admin.kv.list(prefix('jobs/'));
     expect(entries.map(({ key, value }) => [key, value.length])).toEqual([['jobs/count', WAITERS]]);
@@ -131,7 +132,8 @@ describe.each(LANGUAGES)('in %s', (language) => {
     await start('lose').ended;
     expect(driver.output).toBe('timeout\nrejected true\n');
     expect(await admin.kv.get('jobs/late')).toBeNull();
-    expect((await admin.kv.get('jobs/lock'))?.text()).toBe('successor');
+    const { entries } = await admin.kv.list(prefix('jobs/lock/'));
+    expect(entries.map((entry) => entry.text())).toEqual(['successor']);
   });
 
   test('a list has all pages in order', async () => {
@@ -172,7 +174,8 @@ describe.each(LANGUAGES)('in %s', (language) => {
       count(/^204 PUT/) > 0 &&
       performance.now() < (endMs ??= performance.now() + 6_000);
     await start('release').ended;
-    expect([endMs, await admin.kv.get('jobs/lock')]).toEqual([expect.any(Number), null]);
+    const keys = await admin.kv.count(prefix('jobs/lock/'));
+    expect({ endMs, keys }).toEqual({ endMs: expect.any(Number), keys: 0 });
   });
 
   test('a service outlasts a late password and a change of its user', async () => {

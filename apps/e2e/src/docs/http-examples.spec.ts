@@ -6,6 +6,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { isExhaustive, sampledEach } from '@conclave/testkit/exhaustive';
+import { PYTHON_WITH_CLIENT } from '../testing/client-tools.js';
 import { type GatewaySlot, TestCluster } from '../testing/cluster/cluster.js';
 import { buildGoProgram } from '../testing/go-program.js';
 import { REPO_ROOT } from '../testing/paths.js';
@@ -85,7 +86,7 @@ async function startNginx(): Promise<string> {
 
 async function startServices(): Promise<void> {
   const commands: Record<string, string[]> = {
-    python: ['/usr/bin/python3', join(EXAMPLES, 'service.py')],
+    python: [...PYTHON_WITH_CLIENT, join(EXAMPLES, 'service.py')],
     shell: ['sh', join(EXAMPLES, 'service.sh')],
   };
   // Compiling Go's HTTP client takes longer than the rest of this test.

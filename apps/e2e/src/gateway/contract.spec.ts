@@ -23,6 +23,7 @@ import {
   type Site,
   pause,
 } from '../../../../libs/optional/http-api/src/testing/contract/site.js';
+import { PYTHON_WITH_CLIENT } from '../testing/client-tools.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { buildGoProgram } from '../testing/go-program.js';
 import { driverCommand } from '../testing/http-clients/driver-command.js';
@@ -193,7 +194,7 @@ function putV2(site: Site, acknowledged: string[]): Job {
 async function startServices(): Promise<void> {
   const ahead = 'import time; now = time.time_ns; time.time_ns = lambda: now() + 10**12';
   const python = [
-    '/usr/bin/python3',
+    ...PYTHON_WITH_CLIENT,
     '-c',
     `${ahead}\n${readFileSync(example('service.py'), 'utf8')}`,
   ];
@@ -208,7 +209,6 @@ async function startServices(): Promise<void> {
     ...tls,
     ENDPOINTS: cluster.endpoints,
     LOGIN: 'app:secret',
-    PYTHONPATH: example(''),
     no_proxy: '127.0.0.1',
   };
   services.push(

@@ -1,8 +1,7 @@
-/** The drivers run the same scenarios on the Python and Go clients in `examples/http`. */
-import { copyFileSync, mkdtempSync } from 'node:fs';
+/** The drivers run the same scenarios on the Python and Go clients. */
 import { join } from 'node:path';
+import { PYTHON_WITH_CLIENT } from '../client-tools.js';
 import { buildGoProgram } from '../go-program.js';
-import { REPO_ROOT } from '../paths.js';
 
 /** Builds a driver in `directory`. The command takes the name of a scenario. */
 export async function driverCommand(
@@ -10,9 +9,5 @@ export async function driverCommand(
   directory: string,
 ): Promise<[string, ...string[]]> {
   if (language === 'go') return [await buildGoProgram(join(__dirname, 'driver.go'), directory)];
-  const [driver, client] = ['driver.py', 'conclave.py'];
-  const cwd = mkdtempSync(join(directory, 'driver-'));
-  copyFileSync(join(REPO_ROOT, 'apps/e2e/src/testing/http-clients', driver), join(cwd, driver));
-  copyFileSync(join(REPO_ROOT, 'examples/http', client), join(cwd, client));
-  return ['/usr/bin/python3', join(cwd, driver)];
+  return [...PYTHON_WITH_CLIENT, join(__dirname, 'driver.py')];
 }

@@ -1,5 +1,5 @@
 """Runs the scenario that the argument names. driver.go has the same ones."""
-import os, sys, threading, time
+import copy, os, sys, threading, time
 from contextlib import suppress
 import conclave
 
@@ -10,13 +10,22 @@ def report(text):
     os.write(1, f"{text}\n".encode())
 
 
+def key_of(lock):
+    """Returns the holder's key, or the name of the lock if that key is gone."""
+    keys = (key for key, value in client.list(f"{LOCK}/", "/").items() if value is not None)
+    return next((key for key in keys if client.get(key)[1] == f'"{lock.token}"'), LOCK)
+
+
 def compete():
     """Ignores the signal of a loss, so that only the lock's writes protect the key."""
     while True:
         with client.lock(LOCK, ttl=2) as lock, suppress(conclave.Error):
-            lock.put(f"{LOCK}.fenced/{lock.token}", "")
+            key = f"{key_of(lock)}.fenced/{lock.token}"
+            lock.put(key, "")
             time.sleep(0.5)
-            conclave.Lock(client, LOCK, lock.token).delete(f"{LOCK}.fenced/{lock.token}")
+            unaware = copy.copy(lock)  # After a loss, the original would fail without a request to the server.
+            unaware.lost = type(lock.lost)()
+            unaware.delete(key)
             report("wrote")
 
 
@@ -36,12 +45,14 @@ def lose():
                 report("held twice")
         except TimeoutError:
             report("timeout")
-        client.delete(LOCK)
-        client.put(LOCK, "successor")
+        client.delete(key_of(lock))
+        successor = client.lock(LOCK, 600, "successor")
+        successor.__enter__()
         try:
             lock.put("jobs/late", "")
         except conclave.LockLost:
             report(f"rejected {lock.lost.is_set()}".lower())
+    os._exit(0)  # The successor keeps the lock.
 
 
 def renew():

@@ -5,6 +5,7 @@
 import { appendFileSync, copyFileSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Client, put } from '@conclave/sdk';
+import { PYTHON_WITH_CLIENT } from '../client-tools.js';
 import { NEWEST_ETCD } from '../etcd/releases.js';
 import { buildGoProgram } from '../go-program.js';
 import { REPO_ROOT } from '../paths.js';
@@ -19,6 +20,8 @@ export async function buildWorker(
   flags: readonly string[],
 ): Promise<(name: string) => string[]> {
   const script = join(__dirname, 'worker.sh');
+  if (kind === 'python')
+    return (name) => [...PYTHON_WITH_CLIENT, join(__dirname, 'worker.py'), name];
   if (kind === 'curl') return (name) => ['sh', script, name];
   if (kind === 'etcdctl') return (name) => ['sh', script, name, NEWEST_ETCD.etcdctl, ...flags];
   if (kind === 'conclavectl')
@@ -33,12 +36,6 @@ export async function buildWorker(
     copyFileSync(join(folder, file), join(home, file));
     return file;
   };
-  const addClient = (file: string): string => add(join(REPO_ROOT, 'examples/http'), file);
-  if (kind === 'python') {
-    addClient('conclave.py');
-    const program = join(home, add(__dirname, 'worker.py'));
-    return (name) => ['/usr/bin/python3', program, name];
-  }
   for (const file of ['go.mod', 'go.sum']) add(join(REPO_ROOT, 'tools/bench/client'), file);
   const built = await run('go', ['build', '-o', 'worker', add(__dirname, 'etcd-worker.go')], {
     cwd: home,
