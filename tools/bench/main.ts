@@ -11,6 +11,7 @@ import { get } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
 import { level } from './level.js';
 import { ordinary } from './ordinary.js';
+import { python } from './python/main.js';
 import { recovery, report } from './report/main.js';
 import { service } from './service/main.js';
 import { storm } from './storm/main.js';
@@ -28,5 +29,6 @@ runSubcommand('npm run bench --', {
   storm,
   flood,
   level,
+  python,
   get,
 });

@@ -9,6 +9,7 @@ const IN_PACKAGE = 'cd libs/client/python &&';
 const SOURCES = [
   '.',
   '../../../examples/http/service.py',
+  '../../../tools/bench/python/reads.py',
   '../../../apps/e2e/src/testing/conformance/*.py',
 ].join(' ');
 const LINTED = `--config pyproject.toml ${SOURCES}`;
