@@ -131,7 +131,7 @@ conclave_attempt() {
   # curl would drop a # and all that follows it, including the lock.
   conclave_path=$(printf %s "$1" | LC_ALL=C sed 's/#/%23/g; s/ /%20/g')
   shift
-  conclave_endpoint=$(conclave_endpoints | awk -v n="${conclave_failures:-0}" '{ print $(n % NF + 1) }')
+  conclave_endpoint=$(conclave_endpoints | awk -v n="${conclave_failures:-0}" '{ url[NR] = $0 } END { print url[n % NR + 1] }')
   case ${CA_FILE:-}${CERT_FILE:-}:$conclave_endpoint in
     :* | *:https://*) ;;
     *)
@@ -159,7 +159,7 @@ conclave_attempt() {
   return 1
 }
 
-conclave_endpoints() { echo "${ENDPOINTS:-http://127.0.0.1:2379}" | tr , ' '; }
+conclave_endpoints() { echo "${ENDPOINTS:-http://127.0.0.1:2379}" | tr ', ' '\n\n' | grep .; }
 
 conclave_is_final() { case $status in 501 | 507) ;; 000 | 408 | 429 | 5??) return 1 ;; esac; }
 
@@ -294,11 +294,11 @@ conclave_run() {
     conclave_clock
     conclave_end_job $((conclave_now + conclave_ttl * 100)) # The renewals continue meanwhile.
   fi
-  kill -USR1 "$conclave_holder" 2>/dev/null || :
-  while :; do
+  # The shell would report the signal if it arrives before its trap is set.
+  while kill -USR1 "$conclave_holder" || :; do
     wait "$conclave_holder" || [ $? != 3 ] || [ "$conclave_exit" != 0 ] || conclave_exit=1
-    kill -0 "$conclave_holder" 2>/dev/null || break
-  done
+    kill -0 "$conclave_holder" || break
+  done 2>/dev/null
 }
 
 # Marks the command's processes for conclave_job_processes. Programs inherit the variable, and subshells the file.
