@@ -68,7 +68,8 @@ func NewClient(options ...Option) (*Client, error) {
 }
 
 // Close cancels all calls in progress, waits until they have released their locks and deleted their
-// registrations, and closes the connections. Those calls and all later ones return [ErrClosed].
+// registrations, and closes the connections. Those calls and all later ones return [ErrClosed], which
+// is also the cause with which the context of a running function ends.
 //
 // A lock stays held until its function returns. If that takes more than 30 seconds, as it does when
 // the function itself calls Close, Close returns an error.

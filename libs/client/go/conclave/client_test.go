@@ -48,7 +48,7 @@ func TestOptionsOverrideTheEnvironment(t *testing.T) {
 func TestLoginFileMayHaveAByteOrderMarkAndCRLF(t *testing.T) {
 	ctx, _ := start(t)
 	s := serve(t, missing)
-	client := connectWith(t, WithEndpoints(s.URL), WithLoginFile(writeFile(t, "\uFEFFann:pä: s \r\n\r\n")))
+	client := connectWith(t, WithEndpoints(s.URL), WithLoginFile(writeFile(t, "\uFEFFann:pä: s \r\n \r\n")))
 	expectError(t, errorOf(client.Get(ctx, "a")), nil)
 	expect(t, s.logins()[0], "ann:pä: s ")
 }

@@ -23,9 +23,11 @@ func (c *Client) RunAsLeader(ctx context.Context, name, value string, ttl time.D
 	ctx, end := c.begin(ctx)
 	defer end()
 	for {
-		if wasLost, err := c.newAcquisition(name, value, ttl, nil).run(ctx, work); !wasLost {
+		wasLost, err := c.newAcquisition(name, value, ttl, nil).run(ctx, work)
+		if !wasLost {
 			return err
 		}
+		c.log().Warn("conclave: campaigning again", "name", name, "error", err)
 		sleep(ctx, firstDelay)
 	}
 }

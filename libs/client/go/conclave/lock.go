@@ -78,7 +78,6 @@ func (a *acquisition) run(ctx context.Context, work func(context.Context, *Concl
 	if lock.isHeld() {
 		return false, err
 	}
-	a.client.log().Warn("conclave: the lock was lost", "name", a.name, "token", lock.Token)
 	if err == nil {
 		err = ErrConclaveLockLost
 	} else if !errors.Is(err, ErrConclaveLockLost) {

@@ -11,6 +11,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -54,7 +55,7 @@ func WithTLSConfig(config *tls.Config) Option {
 }
 
 // WithLogger replaces [slog.Default]. The client logs each failed attempt at the debug level, and
-// warns of outages, certificate errors, and lost locks and registrations.
+// warns of outages, certificate errors, and failed renewals.
 func WithLogger(logger *slog.Logger) Option {
 	return func(s *settings) { s.logger = logger }
 }
@@ -96,11 +97,13 @@ func (s *settings) readLogin() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("cannot read the login: %w", err)
 	}
-	login := strings.Trim(text, "\r\n")
-	if strings.Index(login, ":") < 1 || strings.ContainsAny(login, "\r\n") {
+	// Spaces at the end of the line are part of the password.
+	lines := strings.FieldsFunc(text, func(char rune) bool { return char == '\r' || char == '\n' })
+	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
+	if len(lines) != 1 || strings.Index(lines[0], ":") < 1 {
 		return "", fmt.Errorf("%s must contain one line with USER:PASSWORD", s.loginFile)
 	}
-	return login, nil
+	return lines[0], nil
 }
 
 // loadTLS returns nil if no file is named.
