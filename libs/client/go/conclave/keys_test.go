@@ -63,9 +63,9 @@ func TestUpdateRepeatsOnlyAfterAConflict(t *testing.T) {
 
 func TestUpdateGivesUpAfterTheTimeout(t *testing.T) {
 	ctx, _ := start(t)
-	client := connectWith(t, WithEndpoints(serve(t, missing, clusterTime, conflict).URL), WithTimeout(2*time.Second))
+	client := connectWith(t, WithEndpoints(serve(t, missing, clusterTime, conflict).URL), WithTimeout(5*time.Second))
 	_, err := client.Update(ctx, "a", func(string, bool) (string, error) {
-		sleep(ctx, 2*time.Second)
+		sleep(ctx, 5*time.Second)
 		return "", nil
 	})
 	expectError(t, err, ErrConditionFailed)

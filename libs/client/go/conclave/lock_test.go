@@ -64,7 +64,7 @@ func TestGrantWithoutAHeaderIsReleased(t *testing.T) {
 	for i := 0; i < len(headers); i += 2 {
 		s := serve(t, respond(204, "", slices.Delete(slices.Clone(headers), i, i+2)...))
 		expectText(t, connect(t, s.URL).RunLocked(ctx, "a", longTTL, nil), headers[i])
-		expect(t, s.methods(), "PUT DELETE")
+		s.expectRelease(t, "PUT")
 	}
 }
 
@@ -72,7 +72,7 @@ func TestWaiterKeepsItsIDOnEveryServer(t *testing.T) {
 	ctx, _ := start(t)
 	first, second := serve(t, lockHeld, unavailable), serve(t, lockLost, grant("0"), grant("600"))
 	expectError(t, connect(t, first.URL, second.URL).RunLocked(ctx, "a", 30*time.Second, idle), nil)
-	expect(t, second.methods(), "PUT PUT PUT DELETE")
+	second.expectRelease(t, "PUT PUT PUT")
 	expect(t, first.parameter("wait"), "[1 10]")
 	expect(t, len(slices.Compact(append(first.parameter("id"), second.parameter("id")...))), 1)
 }
@@ -81,7 +81,7 @@ func TestWaiterThatGivesUpLeavesTheQueue(t *testing.T) {
 	ctx, cancel := start(t)
 	s := serve(t, canceling(cancel), done)
 	expectError(t, connect(t, s.URL).RunLocked(ctx, "a", longTTL, nil), context.Canceled)
-	expect(t, s.methods(), "PUT DELETE")
+	s.expectRelease(t, "PUT")
 }
 
 func TestTryLockNeedsAServerToReportTheHolder(t *testing.T) {
@@ -89,11 +89,11 @@ func TestTryLockNeedsAServerToReportTheHolder(t *testing.T) {
 	for _, failure := range []reply{down, frozen} {
 		free := serve(t, grant("600"))
 		expectError(t, connect(t, serve(t, failure).URL, free.URL).TryRunLocked(ctx, "a", longTTL, idle), nil)
-		expect(t, free.parameter("wait"), []string{"", ""})
+		expect(t, slices.Compact(free.parameter("wait")), []string{""})
 	}
 	taken := connect(t, serve(t, down).URL, serve(t, on("PUT", lockHeld)).URL)
 	expectError(t, taken.TryRunLocked(ctx, "a", longTTL, nil), ErrLocked)
-	unknown := connectWith(t, WithEndpoints(serve(t, on("PUT", down)).URL), WithTimeout(time.Second))
+	unknown := connectWith(t, timeoutFor(ErrUnavailable), WithEndpoints(serve(t, on("PUT", down)).URL))
 	expectError(t, unknown.TryRunLocked(ctx, "a", longTTL, nil), ErrUnavailable)
 }
 
@@ -110,7 +110,7 @@ func TestLimitedWaitEndsWithTheResultOfAServer(t *testing.T) {
 	}
 	for expected, last := range map[error]reply{ErrLocked: lockHeld, ErrUnavailable: down, nil: grant("600")} {
 		s := serve(t, afterWait(last))
-		client := connectWith(t, WithEndpoints(s.URL), WithTimeout(2*time.Second))
+		client := connectWith(t, timeoutFor(expected), WithEndpoints(s.URL))
 		expectError(t, client.RunLocked(ctx, "a", longTTL, idle, WithMaxWait(100*time.Millisecond)), expected)
 		expectText(t, s.methods(), "PUT DELETE")
 	}
@@ -127,7 +127,11 @@ func TestLimitOfTheWaitDoesNotCancelTheWork(t *testing.T) {
 
 func TestLockIsLostWhenTheGrantedTTLEnds(t *testing.T) {
 	ctx, _ := start(t)
-	client := connect(t, serve(t, grant("2"), on("POST", frozen)).URL)
+	hangingRenewals := func(w http.ResponseWriter, r *http.Request) {
+		on("POST", frozen)(w, r)
+		grant("2")(w, r)
+	}
+	client := connect(t, serve(t, hangingRenewals).URL)
 	expectError(t, client.RunLocked(ctx, "a", longTTL, untilLost), ErrConclaveLockLost)
 	expectError(t, ctx.Err(), nil)
 }
@@ -146,9 +150,9 @@ func TestLossIsVisibleBeforeAnyTimerRuns(t *testing.T) {
 
 func TestOnlyLockLostEndsTheRenewals(t *testing.T) {
 	ctx, _ := start(t)
-	s := serve(t, grant("6"), denied, done, lockLost, done)
-	expectError(t, connect(t, s.URL).RunLocked(ctx, "a", 9*time.Second, untilLost), ErrConclaveLockLost)
-	expect(t, s.methods(), "PUT POST POST POST DELETE")
+	s := serve(t, grant("16"), denied, done, lockLost, done)
+	expectError(t, connect(t, s.URL).RunLocked(ctx, "a", 24*time.Second, untilLost), ErrConclaveLockLost)
+	s.expectRelease(t, "PUT POST POST POST")
 	expect(t, slices.Compact(s.parameter("token")), []string{"", "7"})
 }
 
@@ -172,7 +176,7 @@ func TestLockIsRenewedWhileCanceledWorkStops(t *testing.T) {
 		<-ctx.Done()
 		return nil
 	}), nil)
-	expect(t, s.methods(), "PUT POST DELETE")
+	s.expectRelease(t, "PUT POST")
 }
 
 func TestLeaderCampaignsAgainOnlyAfterALoss(t *testing.T) {

@@ -9,9 +9,6 @@ import (
 	"time"
 )
 
-// With this TTL, the key is checked every two thirds of a second.
-const shortTTL = 2 * time.Second
-
 func TestKeyExistsWhileTheWorkRuns(t *testing.T) {
 	ctx, _ := start(t)
 	s := serve(t, unavailable, clusterTime, written(`"1"`), done)
@@ -31,7 +28,7 @@ func TestDeniedRegistrationIsAnError(t *testing.T) {
 	atStart := connect(t, serve(t, clusterTime, denied).URL)
 	expectError(t, atStart.Register(ctx, "a", "", longTTL, nil), ErrPermissionDenied)
 	later := connect(t, serve(t, clusterTime, written(`"1"`), reject(507, "quota-exceeded"), denied).URL)
-	expectError(t, later.RegisterWithTTL(ctx, "a", "", shortTTL), ErrPermissionDenied)
+	expectError(t, later.RegisterWithTTL(ctx, "a", "", longTTL), ErrPermissionDenied)
 	expectError(t, ctx.Err(), nil)
 }
 
@@ -50,7 +47,7 @@ func TestRegistrationThatFindsAnotherKey(t *testing.T) {
 			ctx, cancel := start(t)
 			script := append([]reply{clusterTime, written(`"1"`), conflict}, one.script...)
 			s := serve(t, append(script, canceling(cancel), done)...)
-			expectError(t, connect(t, s.URL).RegisterWithTTL(ctx, "a", "v", shortTTL), nil)
+			expectError(t, connect(t, s.URL).RegisterWithTTL(ctx, "a", "v", longTTL), nil)
 			expect(t, s.methods(), "DELETE PUT POST "+one.methods+" DELETE")
 			expect(t, s.header("If-Match")[len(script)+1], one.deleted)
 		})

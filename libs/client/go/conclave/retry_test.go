@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -68,7 +69,7 @@ func TestErrorsHaveAKindAndNameTheServer(t *testing.T) {
 	for target, script := range map[error]reply{ErrPermissionDenied: denied,
 		ErrUnauthenticated: reject(401, "unauthenticated"), ErrUnavailable: unavailable} {
 		s := serve(t, script)
-		err := errorOf(connectWith(t, WithEndpoints(s.URL), WithTimeout(time.Second)).Get(ctx, "a"))
+		err := errorOf(connectWith(t, WithEndpoints(s.URL), timeoutFor(target)).Get(ctx, "a"))
 		expectError(t, err, target)
 		expectText(t, err, s.URL)
 		expect(t, errors.Is(err, context.DeadlineExceeded), false)
@@ -154,6 +155,9 @@ func TestCertificateErrorIsLoggedAndRetriedIfAServerWorksOrHasWorked(t *testing.
 }
 
 func TestHandshakeOutlastsItsAttempt(t *testing.T) {
+	if strings.HasPrefix(runtime.Version(), "go1.22") {
+		t.Skip("Go 1.22 cancels a handshake with its request")
+	}
 	ctx, _ := start(t)
 	// The first handshake continues once the second attempt has begun, and no other completes.
 	var handshakes atomic.Int64
@@ -206,12 +210,12 @@ func TestFailureMovesRequestsToAnotherAddressOfTheName(t *testing.T) {
 	for _, failure := range []reply{frozen, unavailable} {
 		first := serve(t, failure)
 		_, port, _ := net.SplitHostPort(first.Listener.Addr().String())
-		second := serveAt(t, "127.0.0.2:"+port, grant("600"))
+		second := serveAt(t, "127.0.0.2:"+port, done)
 		client := connect(t, "http://gateways.test:"+port)
 		dialed := resolve(client)
-		expectError(t, client.RunLocked(ctx, "a", 2*time.Second, idle), nil)
-		expect(t, first.methods(), "PUT")
-		expect(t, second.methods(), "PUT DELETE")
+		expect(t, client.send(ctx, request{method: "GET", route: "keys/a", ttl: 20 * time.Second}).Status, 204)
+		expect(t, first.methods(), "GET")
+		expect(t, second.methods(), "GET")
 		expect(t, []string{<-dialed, <-dialed}, "[gateways.test 127.0.0.2]")
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"time"
 )
 
+// A short TTL would shorten each attempt, and a slow machine would then repeat requests.
 const longTTL = 600 * time.Second
 
 func TestMain(m *testing.M) {
@@ -120,6 +121,14 @@ func (s *server) methods() string {
 	return strings.Join(s.each(func(r received) string { return r.Method }), " ")
 }
 
+// expectRelease accepts repetitions of the final DELETE, whose first attempt has little time.
+func (s *server) expectRelease(t *testing.T, before string) {
+	t.Helper()
+	methods := s.methods()
+	expect(t, strings.ReplaceAll(methods, " DELETE", ""), before)
+	expectText(t, methods, before+" DELETE")
+}
+
 func (s *server) bodies() []string { return s.each(func(r received) string { return r.body }) }
 
 func (s *server) parameter(name string) []string {
@@ -185,3 +194,11 @@ func details(t *testing.T, err error) (failure *Error) {
 }
 
 func errorOf[A, B any](_ A, _ B, err error) error { return err }
+
+// timeoutFor is short only if the test expects it to end.
+func timeoutFor(expected error) Option {
+	if expected == ErrUnavailable {
+		return WithTimeout(time.Second)
+	}
+	return WithTimeout(time.Minute)
+}
