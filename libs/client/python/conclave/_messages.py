@@ -96,7 +96,7 @@ class Response:
             return self.status == 200 if request.method == "GET" else self.status in (201, 204)
         return self.status < 500 and self.fields().get("code") in _RESULT_CODES
 
-    def error(self) -> Error:
+    def error(self, hint: str) -> Error:
         fields, status = self.fields(), self.status
         kind = {401: Unauthenticated, 403: PermissionDenied}.get(status, Error)
         if status in (408, 429) or (status >= 500 and status not in (501, 507)):
@@ -104,7 +104,7 @@ class Response:
         if "code" in fields:
             kind = LockLost if fields["code"] == "lock-lost" else kind
             text = f"{self._name()} responded with {status} {fields['code']}: {fields.get('message', '')}"
-            return kind(text, self.server, status, fields)
+            return kind(text + hint, self.server, status, fields)
         if location := self.headers.get(b"location"):
             return self.unexpected(f"and a redirect to {location.decode('latin-1')}; check ENDPOINTS", kind)
         page = " ".join(self.body[: 8 * _ERROR_CHARACTERS_MAX].decode(errors="replace").split())

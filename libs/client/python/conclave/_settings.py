@@ -2,6 +2,7 @@
 
 import base64
 import os
+import re
 import ssl
 from urllib.parse import urlsplit
 from urllib.request import getproxies, proxy_bypass
@@ -65,12 +66,12 @@ class Settings:
         if len(content) > _LOGIN_BYTES_MAX:
             raise ValueError(f"{source} is larger than {_LOGIN_BYTES_MAX} bytes")
         try:
-            login = content.decode("utf-8-sig").strip("\r\n")
+            login = content.decode("utf-8-sig")
         except UnicodeDecodeError:
             login = None  # The exception has the file's content, so it must not become a context.
         if login is None or "\0" in login:
             raise ValueError(f"{source} is not UTF-8 text; save it as UTF-8")
-        return _basic(login, source)
+        return _basic("\n".join(line for line in re.split(r"[\r\n]", login) if line.strip()), source)
 
     def tls(self) -> ssl.SSLContext:
         """Loads the certificates again if a file has changed, or after a fork. gevent patches `ssl` after
@@ -92,6 +93,12 @@ class Settings:
                 ) from None
             self._tls = (version, context)
         return self._tls[1]
+
+
+def login_hint(authorization: str | None) -> str:
+    """A space can be part of a password, so it is not removed. It is invisible in an editor, however."""
+    login = base64.b64decode((authorization or "").removeprefix("Basic "))
+    return "; the login begins or ends with white space" if login != login.strip() else ""
 
 
 def proxy_of(url: httpx2.URL) -> httpx2.Proxy | None:

@@ -85,7 +85,7 @@ def test_certificates_are_loaded_again_only_if_a_file_has_changed(tmp_path: Path
         assert settings.tls() is not first
 
 
-@pytest.mark.parametrize("content", ["ann:sü ß", "ann:sü ß\n", "\ufeffann:sü ß\r\n\r\n"])
+@pytest.mark.parametrize("content", ["ann:sü ß", "ann:sü ß\n", "\ufeffann:sü ß\r\n  \r\n"])
 def test_a_login_file_is_read_as_editors_save_it(serve: Serve, tmp_path: Path, content: str) -> None:
     server = serve(MISSING)
     (tmp_path / "login").write_bytes(content.encode())
@@ -107,6 +107,14 @@ def test_an_invalid_login_file_names_the_cause(tmp_path: Path, content: bytes, m
     (tmp_path / "login").write_bytes(content)
     with pytest.raises(ValueError, match=f"LOGIN_FILE .*login .*{message}"):
         Client(login_file=tmp_path / "login")
+
+
+def test_a_rejection_points_out_a_space_after_the_password(serve: Serve) -> None:
+    server = serve(REJECTED, REJECTED)
+    for login, ending in (("ann:secret ", "ends with white space"), ("ann:secret", "text")):
+        with pytest.raises(conclave.Unauthenticated, match=f"{ending}$"):
+            Client(endpoints=server.url, login=login).get("k")
+    assert logins(server) == ["ann:secret ", "ann:secret"]
 
 
 def test_only_a_login_that_has_worked_outlasts_a_new_password(serve: Serve, tmp_path: Path) -> None:

@@ -14,7 +14,7 @@ from .. import _asyncio as runtime
 from .._errors import Closed, Error, PermissionDenied, Unauthenticated, Unavailable
 from .._messages import Data, Request, Response, server_name
 from .._retries import Attempts, Timeouts, log
-from .._settings import Settings
+from .._settings import Settings, login_hint
 from .servers import IDLE_CONNECTIONS_MAX, AsyncServer, AsyncServers
 
 OnEvent: TypeAlias = Callable[[httpx2.ServerSentEvent], None]
@@ -127,7 +127,7 @@ class AsyncTransport:
             if response.is_result(request):
                 self._was_accepted = True
                 return response
-            error = response.error()
+            error = response.error(login_hint(login) if response.status == 401 else "")
             if not isinstance(error, Unavailable) and not self._may_be_rotating(error, login):
                 raise error
         log.warning("%s", error)
