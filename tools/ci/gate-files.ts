@@ -15,6 +15,7 @@ const PROCEDURES = [
   'docs/http-clients',
   'docs/http-examples',
   'docs/production',
+  'docs/python-guide',
   'membership/recovery-procedures',
   'membership/reverted-hosts',
 ];

@@ -142,7 +142,8 @@ requiring(
   });
 
   test.each(['sync', 'gevent'])('gunicorn stays registered as %s workers end', async (kind) => {
-    const flags = `--preload --workers 2 --max-requests 2 --worker-class ${kind}`;
+    // A worker that is still starting misses the signal to stop, and the master would wait 30 seconds.
+    const flags = `--preload --workers 2 --max-requests 2 --graceful-timeout 3 -k ${kind}`;
     const get = await startSite((port) => `gunicorn web:app --bind 127.0.0.1:${port} ${flags}`);
     const registered = await keysOf('app/services/');
     const visits = [];
