@@ -1,9 +1,9 @@
 """What differs from the blocking client, whose logic is the same code: cancellation and event loops."""
 
 import asyncio
-import threading
 from collections.abc import Callable, Coroutine
 from typing import Any
+from unittest import mock
 
 import anyio
 import pytest
@@ -25,6 +25,7 @@ from scripted import (
 
 import conclave
 from conclave import AsyncClient
+from conclave._async import followers
 
 
 def run(main: Callable[[], Coroutine[Any, Any, None]]) -> None:
@@ -133,22 +134,25 @@ def test_a_loss_cancels_the_work_of_a_leader_before_the_release(serve: Serve) ->
         assert seen == ["PUT POST", "PUT POST DELETE PUT"]
 
 
-def test_a_program_that_blocks_the_loop_skips_states(serve: Serve) -> None:
-    stream = Stream().send("reset", "sync 0")
+def test_a_program_that_blocks_the_loop_skips_its_backlog(serve: Serve, monkeypatch: Any) -> None:
+    stream, clock = Stream().send("reset", "sync 0"), mock.Mock()
     server = serve(stream)
+    clock.monotonic.return_value = 0
+    monkeypatch.setattr(followers, "time", clock)
+    monkeypatch.setattr(followers, "_CATCH_UP_SECONDS", 0.5)
 
     @run
     async def _() -> None:
         async with AsyncClient(endpoints=server.url) as client:
             count = 0
             async for state in client.follow(""):
-                if state.get("a") == "4999":
+                if state.get("a") == "9999":
                     break
-                if count == 0:
-                    stream.send(*(event for n in range(5_000) for event in (f"put a {n}", f"sync {n}")))
+                if count == 0:  # The backlog takes more than ten reads.
+                    stream.send(*(event for n in range(10_000) for event in (f"put a {n}", f"sync {n}")))
                 count += 1
-                threading.Event().wait(0.1)  # The program's work
-            assert count < 50
+                clock.monotonic.return_value += 60  # The program's work
+            assert count <= 3
 
 
 def test_a_timeout_leaves_time_for_the_next_server(serve: Serve) -> None:
