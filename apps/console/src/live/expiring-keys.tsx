@@ -1,5 +1,5 @@
-/** Lists keys with a TTL by prefix: the locks of the plain HTTP API, and registered services. */
-import { encodeUtf8, escapeBytes } from '@conclave/base';
+/** Lists keys with a TTL by prefix, such as registered services. */
+import { encodeUtf8, escapeBytes, toByteString } from '@conclave/base';
 import type { Client } from '@conclave/sdk';
 import {
   InsightService,
@@ -7,6 +7,7 @@ import {
   KvService,
   type LeaseRow,
   type LockQueue,
+  isWaiter,
 } from '@conclave/wire';
 import type { VNode } from 'preact';
 import { Card } from '../components/layout.js';
@@ -34,12 +35,17 @@ export async function listExpiringKeys(
   locks: readonly LockQueue[],
 ): Promise<ExpiringKeyList> {
   const { leases, more } = await client.request(InsightService.leases, { find: encodeUtf8(find) });
-  const queues = new Set(locks.map(({ name }) => `${escapeBytes(name)}/`));
+  const queues = new Set(locks.map(({ name }) => `${toByteString(name)}/`));
+  const isQueued = (key: Uint8Array, lease: bigint): boolean => {
+    const prefix = prefixOf(toByteString(key));
+    return queues.has(prefix) && isWaiter(prefix, { key, lease });
+  };
   const all = leases
-    .flatMap(({ keys, ttl, grantedTtl }) =>
-      keys.map((key) => ({ key, name: escapeBytes(key), ttl, grantedTtl })),
+    .flatMap(({ keys, lease, ttl, grantedTtl }) =>
+      keys
+        .filter((key) => !isQueued(key, lease))
+        .map((key) => ({ key, name: escapeBytes(key), ttl, grantedTtl })),
     )
-    .filter(({ name }) => !queues.has(prefixOf(name)))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   const reads = all.slice(0, KEYS_MAX).map(async (one) => {
     const { kvs } = await client.request(KvService.range, { key: one.key, keysOnly: true });
@@ -79,12 +85,6 @@ export function ExpiringKeys({ keys, isPartial }: ExpiringKeyList): VNode {
           </div>
         </Card>
       ))}
-      {keys.length > 0 && (
-        <p class="muted">
-          A client that is holding a lock of the HTTP API, or has registered a service, has a key
-          with a TTL.
-        </p>
-      )}
       {isPartial && (
         <p class="muted">Not all keys with a TTL are shown. Search by name to find others.</p>
       )}

@@ -2,7 +2,6 @@ import { encodeUtf8 } from '@conclave/base';
 import { Author, LockPlace, LockQueue } from '@conclave/wire';
 import {
   isLeaseOverdue,
-  isForeignKey,
   describeOwner,
   queueEntryState,
   queueSummary,
@@ -29,12 +28,6 @@ test('treats a lease as overdue after half of its TTL', () => {
   expect(isLeaseOverdue(entry({ ttl: 5, grantedTtl: 10 }))).toBe(false);
   expect(isLeaseOverdue(entry({ ttl: 4, grantedTtl: 10 }))).toBe(true);
   expect(isLeaseOverdue(entry({ lease: 0n }))).toBe(false);
-});
-
-test('detects a key that does not belong to the queue', () => {
-  const jobs = lock('jobs');
-  expect(isForeignKey(jobs, entry({ key: encodeUtf8('jobs/ab') }))).toBe(false);
-  expect(isForeignKey(jobs, entry({ key: encodeUtf8('jobs/readme'), lease: 0n }))).toBe(true);
 });
 
 test.each([

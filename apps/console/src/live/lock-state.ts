@@ -1,5 +1,5 @@
 /** Describes the holders and waiters of a lock. */
-import { decodeUtf8, hexId, escapeBytes, decodeStrictUtf8 } from '@conclave/base';
+import { hexId, escapeBytes } from '@conclave/base';
 import type { Author, LockPlace, LockQueue } from '@conclave/wire';
 import { countText } from '../format/units.js';
 
@@ -18,12 +18,6 @@ export function describeOwner({ value, lease }: LockPlace, author: Author | null
  */
 export function isLeaseOverdue({ lease, ttl, grantedTtl }: LockPlace): boolean {
   return lease !== 0n && ttl < grantedTtl / 2;
-}
-
-/** Reports whether the key is not named `<lock>/<lease>`, and so is probably unrelated data. */
-export function isForeignKey({ name }: LockQueue, { key, lease }: LockPlace): boolean {
-  const text = decodeStrictUtf8(key);
-  return text === null || text !== `${decodeUtf8(name)}/${lease.toString(16)}`;
 }
 
 export type QueueEntryState = 'holding' | 'waiting' | 'unknown';

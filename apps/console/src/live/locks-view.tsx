@@ -16,7 +16,6 @@ import {
   HolderTracker,
   type QueueEntryState,
   describeOwner,
-  isForeignKey,
   isLeaseOverdue,
   queueEntryState,
   queueSummary,
@@ -148,7 +147,6 @@ function Lock({ lock, sinceMs, findAuthor, onRevoke }: LockProps): VNode {
         {places.map((entry, at) => (
           <QueueEntry
             key={entry.createRevision}
-            lock={lock}
             entry={entry}
             state={queueEntryState(lock, at)}
             sinceMs={at === 0 ? sinceMs : 0}
@@ -162,12 +160,12 @@ function Lock({ lock, sinceMs, findAuthor, onRevoke }: LockProps): VNode {
   );
 }
 
-interface QueueEntryProps extends LockProps {
+interface QueueEntryProps extends Omit<LockProps, 'lock'> {
   readonly entry: LockPlace;
   readonly state: QueueEntryState;
 }
 
-function QueueEntry({ lock, entry, state, sinceMs, findAuthor, onRevoke }: QueueEntryProps): VNode {
+function QueueEntry({ entry, state, sinceMs, findAuthor, onRevoke }: QueueEntryProps): VNode {
   const isHolder = state === 'holding';
   const author = findAuthor(entry);
   const owner = describeOwner(entry, author);
@@ -203,10 +201,10 @@ function QueueEntry({ lock, entry, state, sinceMs, findAuthor, onRevoke }: Queue
           {isHolder ? 'Release' : 'Remove'}
         </button>
       )}
-      {isForeignKey(lock, entry) && lease === 0n && (
+      {lease === 0n && (
         <p class="warn-text">
-          This key has no lease, so it never expires and blocks all later waiters. Delete it if it
-          is not part of the lock.
+          This key has no lease, so it never expires and blocks all later waiters. Delete it once
+          its holder has stopped.
         </p>
       )}
     </li>

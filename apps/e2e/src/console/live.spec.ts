@@ -3,7 +3,7 @@ import { Client, prefix, put } from '@conclave/sdk';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { ConsolePage } from '../testing/console/console-page.js';
-import { TestProcess, until } from '../testing/process.js';
+import { TestProcess, startApp, until } from '../testing/process.js';
 
 const withBrowser = testWithPrograms('chromium');
 
@@ -173,6 +173,28 @@ withBrowser('thousands of changes per second neither freeze the page nor grow it
   await page.saveScreenshots('live-flood');
   await page.close();
 });
+
+withBrowser(
+  'locks of the HTTP API show their own holders, beside data under the name',
+  async () => {
+    const [inner, outer] = ['tenant/7', 'tenant'].map(
+      (name) => `${gatewayUrl()}/api/locks/${name}?id=${crypto.randomUUID()}`,
+    ) as [string, string];
+    const data = `${gatewayUrl()}/api/keys/tenant/status`;
+    await fetch(`${data}?ttl=600`, { method: 'PUT', body: 'busy' });
+    await fetch(`${inner}&ttl=600`, { method: 'PUT', body: 'inner-host' });
+    await fetch(`${outer}&ttl=600`, { method: 'PUT', body: 'outer-host' });
+    const waiter = startApp('cli', ['--endpoints', memberUrl(), 'lock', 'tenant']);
+    processes.push(waiter);
+    const page = await ConsolePage.open(gatewayUrl(), 'live?view=locks&find=tenant');
+    await page.waitForText(/tenant\s+1 waiting\s+holding\s+outer-host[^]*waiting\s+127.0.0.1/);
+    await page.waitForText(/tenant\/7\s+no waiters\s+holding\s+inner-host/);
+    await page.waitForText(/Keys with a TTL in tenant\/[^]*tenant\/status\s+busy/);
+    await page.close();
+    await waiter.stop('SIGTERM');
+    for (const url of [inner, outer, data]) await fetch(url, { method: 'DELETE' });
+  },
+);
 
 withBrowser('a lock shows its holder and waiters, and passes on when the holder dies', async () => {
   const endpoint = memberUrl().replace('http://', '');

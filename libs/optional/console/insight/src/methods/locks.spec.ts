@@ -6,6 +6,7 @@ import {
   rangeOp,
   firstUnder,
   keyLeaseId,
+  predecessorOf,
 } from '@conclave/wire';
 import type { Bench } from '../../../../../core/server/api/src/testing/bench.js';
 import { SecuredBench } from '../../../../../core/server/api/src/testing/secured-bench.js';
@@ -69,12 +70,16 @@ test('the number of holders comes from the transaction that joins the queue', ()
   join('election', null);
   join('mutex', 1);
   join('semaphore', 3);
+  const admission = rangeOp({ ...predecessorOf('semaphore/', 100), limit: 4 });
+  bench.ok('/etcdserverpb.KV/Txn', { success: [putOp(b('semaphore/a'), b(''), 0xan), admission] });
+  bench.ok('/v3lockpb.Lock/Lock', { name: b('service'), lease: 0xan });
   const { locks }: LocksResponse = bench.ok(LOCKS);
   expect(locks.map(({ name, maxHolders }) => `${decodeUtf8(name)} ${maxHolders}`)).toEqual([
     'election 1',
     'mutex 1',
     'plain-put 0',
     'semaphore 3',
+    'service 1',
   ]);
 });
 

@@ -6,7 +6,7 @@
  * with the number of holders as the limit. This table is in memory and is not replicated state.
  */
 import { type ByteString, toByteString } from '@conclave/base';
-import { SortTarget, type TxnRequest, isKnownWaiter } from '@conclave/wire';
+import { SortOrder, SortTarget, type TxnRequest, isKnownWaiter } from '@conclave/wire';
 
 export const LOCK_NAMES_MAX = 4_096;
 const KEY_BYTES_MAX = 512;
@@ -29,7 +29,8 @@ export class LockCapacities {
 
   /** Call with each applied transaction that changed a key. */
   observe({ success }: TxnRequest): void {
-    const first = success[0]?.request;
+    // The Lock service and the HTTP API begin with a nested transaction.
+    const first = success[success[0]?.request?.$case === 'requestTxn' ? 1 : 0]?.request;
     if (first?.$case !== 'requestPut') return;
     const put = first.requestPut;
     if (put.lease === 0n || put.key.length > KEY_BYTES_MAX) return;
@@ -37,6 +38,8 @@ export class LockCapacities {
     if (name === null) return;
     const second = success[1]?.request;
     const range = second?.$case === 'requestRange' ? second.requestRange : null;
+    // A waiter that has become a holder writes its key again, and lists its predecessors.
+    if (range?.sortOrder === SortOrder.DESCEND) return;
     const listsHolders =
       range?.sortTarget === SortTarget.CREATE && toByteString(range.key) === `${name}/`;
     // An election lists nothing and has one leader. A list without a limit gives 0, or unknown.
