@@ -216,6 +216,19 @@ test('a key with a lease of an unknown recipe is a holder, behind any amount of 
   await expect(two.acquire('a', { wait: false })).rejects.toThrow('held by host-7');
 });
 
+test('finds the holder behind data on a server that omits leases with keysOnly', async () => {
+  await one.kv.put('a/data', '');
+  const lease = await one.lease({ ttl: 60 });
+  await one.kv.put('a/holder', 'host-7', { lease });
+  const stream = two.kv.stream.bind(two.kv);
+  two.kv.stream = async function* (range, options) {
+    for await (const entry of stream(range, options)) {
+      yield options?.keysOnly === true ? Object.assign(entry, { lease: 0n }) : entry;
+    }
+  };
+  expect((await two.election('a').leader())?.text()).toBe('host-7');
+});
+
 test('a canceled waiter has left the queue when it rejects', async () => {
   const lock = await one.acquire('a');
   const control = new AbortController();

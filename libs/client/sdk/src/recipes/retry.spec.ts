@@ -84,6 +84,17 @@ test.each<[string, Call]>([
   });
 });
 
+test('a registration whose write is denied rejects at once', async () => {
+  const endpoints = new ScriptedEndpoints();
+  endpoints.reply = ({ method }) =>
+    method.endsWith('/Put') ? { end: Status.PERMISSION_DENIED } : { response: { ID: 1n, TTL: 15 } };
+  const client = new Client({ endpoints: 'a:1', dial: endpoints.dial });
+  expect(await failureOf(client.register('a', ''))).toMatchObject({
+    code: 'permission-denied',
+    afterMs: 0,
+  });
+});
+
 test("an aborted register() rejects with the signal's reason", async () => {
   const control = new AbortController();
   const registering = unreachable('silent').register('a', '', { signal: control.signal });
