@@ -183,10 +183,10 @@ describe.each([1, 2])('with %d holders, data and a held lock under the name', (h
   test.each([true, false])('do not delay a contender with wait: %s', async (wait) => {
     const locks = await acquireAll(wait);
     for (const lock of [...locks, nested]) expect(await passes(lock)).toBe(true);
-    const rejected = two.acquire('a', { holders, wait: false });
-    await expect(rejected).rejects.toMatchObject({
+    const [oldest] = locks.toSorted((a, b) => a.token - b.token);
+    await expect(two.acquire('a', { holders, wait: false })).rejects.toMatchObject({
       code: 'taken',
-      message: expect.stringMatching(/held by a\/\w{15,}$/),
+      message: `lock "a" is held by ${oldest?.key}`,
     });
   });
 
