@@ -306,9 +306,12 @@ describe('with the option "tls"', () => {
       { ca: '/etc/ca.crt' },
       "tls.ca is not in PEM format; if it is a path, pass the file's contents",
     ],
-    [{ ca: [pem, 'ca.crt'] }, 'ca: readFileSync(path)'],
-    [{ cert: 'client.crt', key: pem }, 'cert: readFileSync(path)'],
-    [{ cert: pem, key: new URL('file:///client.key') as never }, 'key: readFileSync(path)'],
+    [{ ca: [pem, 'ca.crt'] }, 'tls.ca is not in PEM format; if it is a path'],
+    [{ cert: 'client.crt', key: pem }, 'tls.cert is not in PEM format; if it is a path'],
+    [
+      { cert: pem, key: new URL('file:///client.key') as never },
+      'tls.key is not in PEM format; if it is a path',
+    ],
     [{ key: JSON.stringify(pem) }, 'restore its line breaks'],
     [{ ca: Buffer.from(pem, 'utf16le') }, 'convert the file to PEM'],
   ])('a value that is not PEM is rejected with a remedy: %#', (given, message) => {

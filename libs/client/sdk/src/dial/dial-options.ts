@@ -42,7 +42,7 @@ export function checkPem(tls: TlsOptions): void {
         ? 'convert the file to PEM, in ASCII or UTF-8'
         : text.includes('-----BEGIN')
           ? 'restore its line breaks'
-          : `if it is a path, pass the file's contents: ${name}: readFileSync(path)`;
+          : "if it is a path, pass the file's contents instead, for example from fs.readFileSync";
       throw new ClientError('invalid-argument', `tls.${name} is not in PEM format; ${remedy}`);
     }
   }

@@ -44,8 +44,8 @@ export class Election {
   }
 
   /**
-   * Resolves when this client is the leader, through outages of any length. `value`, such as an address, is what `leader()` and
-   * `observe()` return to other clients. The caller must `resign()`.
+   * Resolves when this client is the leader, through outages of any length. `value`, such as an address,
+   * is what `leader()` and `observe()` return to other clients. The caller must `resign()`.
    */
   async campaign(value: Value, options: CampaignOptions = {}): Promise<Leadership> {
     warnAboutUnknownOptions(this.#client.space.logger, 'campaign()', options, CAMPAIGN_OPTIONS);

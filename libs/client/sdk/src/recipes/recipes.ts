@@ -44,8 +44,9 @@ export abstract class Recipes implements RecipeClient {
   ): AsyncGenerator<ReadonlyMap<string, T>, void, undefined>;
   /**
    * Yields a map of all entries in a range, in creation order, and a new map after each change. A slow
-   * consumer skips intermediate states, and a map never changes. The loop survives reconnects and compaction. If a key is not
-   * valid UTF-8, its map key has the code unit 0xDC00 + byte for each byte above 0x7F.
+   * consumer skips intermediate states, and a map never changes. The loop survives reconnects and
+   * compaction. If a key is not valid UTF-8, its map key has the code unit 0xDC00 + byte for each byte
+   * above 0x7F.
    *
    *     for await (const entries of client.follow(prefix('service/'))) console.log([...entries.keys()]);
    */
