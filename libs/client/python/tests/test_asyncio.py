@@ -155,9 +155,9 @@ def test_a_program_that_blocks_the_loop_skips_its_backlog(serve: Serve, monkeypa
             assert count <= 3
 
 
-def test_a_timeout_leaves_time_for_the_next_server(serve: Serve) -> None:
-    client = AsyncClient(endpoints=urls(serve(FROZEN), serve(found("v"))))
-    assert asyncio.run(client.get("k", timeout=2)) == (b"v", '"1"')
+def test_a_request_leaves_a_frozen_server(serve: Serve) -> None:
+    client = AsyncClient(endpoints=urls(serve(*[FROZEN] * 9), serve()))
+    assert asyncio.run(client.renew("k", "1"))
 
 
 def test_one_client_serves_successive_event_loops(serve: Serve) -> None:

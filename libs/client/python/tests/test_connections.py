@@ -1,7 +1,9 @@
+import math
 import os
 import socket
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from unittest import mock
 from urllib.parse import urlsplit
 
 import pytest
@@ -18,12 +20,14 @@ from scripted import (
     found,
     grant,
     redirect,
-    urls,
 )
 
 import conclave
 from conclave import Client
 from conclave._messages import Response
+from conclave._retries import Attempts
+
+ONE_ATTEMPT = mock.patch.object(Attempts, "next_delay", lambda _: None)
 
 
 @pytest.fixture
@@ -61,7 +65,7 @@ def test_a_failure_moves_requests_to_another_address_of_the_name(serve: Serve, f
     first = serve(failure)
     second = serve(grant(), address=("127.0.0.2", first.server_port))
     client = Client(endpoints=f"http://gateways.test:{first.server_port}")
-    with client.lock("a", ttl=2, timeout=0):
+    with client.lock("a", ttl=10, timeout=0):
         client.renew("a", "1")
     assert (first.methods, second.methods) == ("PUT", "PUT POST DELETE")
     assert second.requests[0].headers["Host"] == f"gateways.test:{first.server_port}"
@@ -74,17 +78,19 @@ def test_an_address_without_a_server_is_skipped_quietly(serve: Serve, down: str,
     assert (server.methods, caplog.messages) == ("GET", [])
 
 
-def test_a_timeout_leaves_time_for_the_next_server(serve: Serve) -> None:
-    first, second = serve(FROZEN), serve(found("v"))
-    assert Client(endpoints=urls(first, second)).get("k", timeout=2) == (b"v", '"1"')
+def test_a_short_timeout_or_ttl_leaves_time_for_every_server() -> None:
+    with mock.patch("time.monotonic", return_value=0):
+        assert Attempts(3, math.inf, deadline=6).timeout == 2
+        assert Attempts(3, ttl=6, deadline=60).timeout == 1
+        assert Attempts(3, math.inf, deadline=60).timeout == 10
 
 
 def test_a_call_ends_at_its_timeout(serve: Serve, down: str) -> None:
     server = serve(*[FROZEN] * 9)
     with pytest.raises(conclave.Unavailable, match=f"{server.url} failed: timed out"):
         Client(endpoints=server.url, timeout=600).get("k", timeout=0.2)
-    with pytest.raises(conclave.Unavailable, match=f"{down} failed: .*refused"):
-        Client(endpoints=down, timeout=0.5).put("k", "v")
+    with ONE_ATTEMPT, pytest.raises(conclave.Unavailable, match=f"{down} failed: .*refused"):
+        Client(endpoints=down).put("k", "v")
 
 
 def test_closing_ends_calls_in_flight_and_those_that_wait_behind_them(serve: Serve) -> None:
@@ -114,15 +120,15 @@ def test_closing_ends_a_handshake() -> None:
 
 
 def test_the_proxy_variables_apply(serve: Serve, monkeypatch: pytest.MonkeyPatch) -> None:
-    proxy, server = serve(MISSING, (403, {}, "Blocked"), *[(403, {}, "")] * 9), serve(MISSING)
+    proxy, server = serve(MISSING, (403, {}, "Blocked"), (403, {}, "")), serve(MISSING)
     for name in ("http_proxy", "https_proxy"):
         monkeypatch.setenv(name, proxy.url.replace("//", "//a:b%40@"))
     client = Client(endpoints=server.url)
     client.get("a")
     with pytest.raises(conclave.PermissionDenied, match=f"through the proxy {proxy.url} .*Blocked"):
         client.get("a")
-    with pytest.raises(conclave.Unavailable, match=f"through the proxy {proxy.url} failed: 403"):
-        Client(endpoints=server.url.replace("http", "https")).get("a", timeout=1)
+    with ONE_ATTEMPT, pytest.raises(conclave.Unavailable, match=f"through the proxy {proxy.url} failed: 403"):
+        Client(endpoints=server.url.replace("http", "https")).get("a")
     assert [one.path for one in proxy.requests[1:3]] == [
         f"{server.url}/api/keys?key=a",
         urlsplit(server.url).netloc,

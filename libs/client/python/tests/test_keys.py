@@ -83,10 +83,11 @@ def test_an_update_keeps_the_ttl(serve: Serve) -> None:
     assert server.requests[-1].query["ttl"] == "40"
 
 
-def test_an_update_that_always_loses_ends_at_its_timeout(serve: Serve) -> None:
-    server = serve(MISSING, CLOCK, *[FAILED, MISSING] * 100)
+def test_an_update_that_has_no_time_to_repeat_reports_the_conflict(serve: Serve, monkeypatch: Any) -> None:
+    monkeypatch.setattr("conclave._sync.client._LAST_UPDATE_SECONDS", 60)
+    server = serve(MISSING, CLOCK, FAILED)
     with pytest.raises(conclave.Conflict):
-        Client(endpoints=server.url).update("k", lambda _: "v", timeout=0.6)
+        Client(endpoints=server.url).update("k", lambda _: "v")
 
 
 def test_a_list_starts_again_after_a_compaction(serve: Serve) -> None:

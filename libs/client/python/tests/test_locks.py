@@ -89,6 +89,7 @@ def test_a_try_lock_reports_a_holder_only_after_a_response(serve: Serve, down: s
 def test_a_wait_that_ends_during_an_outage_does_not_report_a_holder(serve: Serve, monkeypatch: Any) -> None:
     monkeypatch.setattr(locks, "_FAILOVER_SECONDS_MIN", 0)
     monkeypatch.setattr(session, "_REMOVAL_SECONDS_MIN", 0.1)
+    monkeypatch.setattr(locks, "time", mock.Mock(**{"monotonic.return_value": time.monotonic()}))
     server = serve(HELD, *[UNAVAILABLE] * 99)
     with pytest.raises(conclave.Unavailable) as raised:
         acquire(Client(endpoints=server.url), ttl=1, timeout=0.5)
