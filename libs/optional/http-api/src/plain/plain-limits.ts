@@ -9,7 +9,7 @@ export const PAGE_KEYS_MAX = 1_000;
 export const PAGE_REQUESTS_MAX = 100;
 /** Each tag is a comparison, which counts toward `--max-txn-ops`. */
 export const ENTITY_TAGS_MAX = 32;
-/** The brackets, commas and colons of a transaction, enough for 13,000 operations. Each can become an object. */
+/** The brackets, commas and colons of a transaction, each of which can become an object. */
 export const TXN_TOKENS_MAX = 65_536;
 /** The keys of a deleted prefix whose leases are removed at once. Those of further keys expire. */
 export const CLEANED_KEYS_MAX = 1_000;

@@ -56,7 +56,7 @@ test('returns a store error as a response with the current index', () => {
 
 test('large events must fit into memory, and small writes and deletes always do', () => {
   const kB = (n: number) => ({ heapBytes: Infinity, totalBytes: n * 1_000 });
-  const plan = { ...fixedMemory().plan(), state: kB(320), usable: kB(640) };
+  const plan = { ...fixedMemory().plan(), state: kB(360), usable: kB(680) };
   const bench = new Bench({ memoryHost: { plan: () => plan, usedBytes: () => 0 } });
   bench.replica.raiseFeature(FEATURE_SUPPORTED);
   const status = (val: string, path = '/a') => bench.status(DO, { method: 'PUT', path, val });
@@ -93,6 +93,19 @@ test('data that is stored later leaves room for large events, and deleting it fr
   expect(withEvents.totalBytes).toBeLessThan(1e6);
   expect(withEvents.keys).toBeLessThan(0.7 * without.keys);
   expect(withEvents.emptyBytes).toBeLessThanOrEqual(2 * without.emptyBytes);
+});
+
+test('large events stop before they raise the alarm of a nearly full member', () => {
+  const bench = new Bench({ memoryHost: fixedMemory({ heapBytes: Infinity, totalBytes: 1e6 }) });
+  bench.replica.raiseFeature(FEATURE_SUPPORTED);
+  const put = (key: string) => bench.status('/etcdserverpb.KV/Put', { key: encodeUtf8(key) });
+  const { machine } = bench.replica;
+  for (let i = 0; residentBytes(machine.footprint) < 750_000; i++) put(String(i).padEnd(1_000));
+  let events = 0;
+  while (bench.status(DO, { method: 'PUT', path: '/a', val: 'v'.repeat(4_100) }) === '0 ') events++;
+  bench.replica.advance(2_000);
+  expect(events).toBeGreaterThan(5);
+  expect({ put: put('small'), alarms: machine.alarms }).toEqual({ put: '0 ', alarms: [] });
 });
 
 test('measures a TTL with the clock of the member instead of the caller', () => {
