@@ -25,6 +25,8 @@ const REFUSAL = new RegExp(
   '^(ResourceExhausted|SDK resource-exhausted|HTTP 429)|etcdserver: too many requests|' +
     'too many large responses|too many password checks|too little memory to delete|' +
     'no memory for more watches|ended the stream to free memory|' +
+    // An overloaded server resets new connections, on which the SDK has sent nothing.
+    '^SDK unavailable: dial |' +
     // The events of v2 writes must fit into memory.
     '"errorCode":300.*(request is too large|database space exceeded)|POST too large',
 );

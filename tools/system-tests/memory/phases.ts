@@ -66,6 +66,9 @@ const LISTED_KEYS = 100_000;
 const USERS = 3_000;
 const PERMISSIONS = 1_000;
 const WATCHED_KEYS = 30;
+const V2_EVENTS = 1_000;
+/** The most that `/api/txn` accepts in every case. */
+const HTTP_TXN_PUTS = 125;
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
 const slice = (i: number, length: number): Buffer => LARGE.subarray(i, i + length);
@@ -108,10 +111,7 @@ function wideTxn(i: number, random: Random): TxnRequest {
   });
 }
 
-/**
- * Omits the wrappers of one-of fields and the default values, and encodes bytes. A replacer would come after
- * `Buffer.toJSON`, which blocks this process for so long that the bystander loses its lease.
- */
+/** Omits the wrappers of one-of fields and the default values, and encodes bytes. */
 function jsonValue(value: unknown): unknown {
   if (value instanceof Uint8Array) return value.length > 0 ? base64(value) : undefined;
   if (typeof value !== 'object' || value === null) return value || undefined;
@@ -124,33 +124,47 @@ function jsonValue(value: unknown): unknown {
 
 const toJson = (message: unknown): string => JSON.stringify(jsonValue(message));
 
+/** The clients share a few bodies, because encoding hundreds would block the bystander in this process. */
+const postsOf = (path: string, bodyOf: (i: number, random: Random) => string): Phase => ({
+  run(load) {
+    const bodies = times(12, (i) => bytesOf(bodyOf(i, load.random)));
+    return burst(load, 1, (client, i) => client.http('POST', path, bodies[i % bodies.length]));
+  },
+});
+
 const WRITES: Record<string, Phase> = {
   'puts-grpc': bursts(1, (client, i) =>
     client.call(KvService.put, { key: bytesOf(`put/${i}`), value: LARGE }),
   ),
   'puts-http': bursts(1, (client, i) => client.http('PUT', `/api/keys/put/${i}`, LARGE)),
-  'puts-json': bursts(1, (client, i) =>
-    client.http('POST', '/v3/kv/put', toJson({ key: bytesOf(`put/${i}`), value: LARGE })),
-  ),
+  'puts-json': postsOf('/v3/kv/put', (i) => toJson({ key: bytesOf(`put/${i}`), value: LARGE })),
   // Members hold v2 values in memory, so all clients write one key.
-  'puts-v2': bursts(1, (client, _i, { random }) => {
-    const character = random.chance(0.1) ? '%3C' : 'v';
-    return client.http('PUT', '/v2/keys/put', `value=${character.repeat(LARGE.length)}`);
-  }),
+  'puts-v2': {
+    async run(load) {
+      const { operator, random, results } = load;
+      const [plain, escaped] = ['v', '%3C'].map((one) =>
+        bytesOf(`value=${one.repeat(LARGE.length)}`),
+      );
+      await burst(load, 1, (client) =>
+        client.http('PUT', '/v2/keys/put', random.chance(0.1) ? escaped : plain),
+      );
+      // Small writes still succeed, and displace the large events.
+      await operator.http('DELETE', '/v2/keys/put').catch(() => undefined);
+      await repeat(V2_EVENTS, () => operator.http('PUT', '/v2/keys/put', 'value=v'));
+      results.counts.ok++;
+    },
+  },
   'puts-websocket': bursts(1, (client, i) =>
     client.websocket(KvService.put, { key: bytesOf(`put/${i}`), value: LARGE }),
   ),
   'txns-grpc': bursts(1, (client, i, { random }) => client.call(KvService.txn, wideTxn(i, random))),
-  'txns-json': bursts(1, (client, i, { random }) =>
-    client.http('POST', '/v3/kv/txn', toJson(wideTxn(i, random))),
-  ),
-  'txns-http': bursts(1, (client, i) => {
-    const keys = times(TXN_PUTS, (j) => `txn/${i % 4}/${j}`);
-    const txn = {
+  'txns-json': postsOf('/v3/kv/txn', (i, random) => toJson(wideTxn(i, random))),
+  'txns-http': postsOf('/api/txn', (i) => {
+    const keys = times(HTTP_TXN_PUTS, (j) => `txn/${i % 4}/${j}`);
+    return JSON.stringify({
       if: keys.map((key) => ({ key: `${key}.absent`, revision: null })),
       put: keys.map((key, j) => ({ key, valueBase64: base64(slice(j * 11 * KIB, 11 * KIB)) })),
-    };
-    return client.http('POST', '/api/txn', JSON.stringify(txn));
+    });
   }),
   'txns-websocket': bursts(1, (client, i, { random }) =>
     client.websocket(KvService.txn, wideTxn(i, random)),
