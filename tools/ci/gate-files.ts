@@ -40,6 +40,7 @@ const FAULTS = [
   'chaos/faults',
   'chaos/kill-rounds',
   'cli/locks-and-pipes',
+  'clients/conformance-faults',
   'cluster/corruption',
   'discovery/stalled-bootstrap',
   'gateway/contract',

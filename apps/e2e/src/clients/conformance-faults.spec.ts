@@ -17,7 +17,9 @@ const drivers: Driver[] = [];
 beforeEach(async () => {
   site = await SecuredSite.start(3);
   for (const client of CLIENTS)
-    drivers.push(new Driver(client, await driverCommand(client, site.cluster.directory), site.settings));
+    drivers.push(
+      new Driver(client, await driverCommand(client, site.cluster.directory), site.settings),
+    );
 });
 
 afterEach(async () => {
@@ -53,7 +55,10 @@ class Workload {
   async everyJobSucceeds(): Promise<void> {
     for (const name of this.#jobs.keys()) this.#idle.add(name);
     const done = until('every job succeeds', () => this.#idle.size === 0, PROGRESS_MS);
-    await Promise.race([...this.#jobs.values(), done.catch(() => expect([...this.#idle]).toEqual([]))]);
+    await Promise.race([
+      ...this.#jobs.values(),
+      done.catch(() => expect([...this.#idle]).toEqual([])),
+    ]);
   }
 
   async stop(): Promise<void> {
@@ -79,7 +84,10 @@ class Workload {
     const [a, b] = await Promise.all([driver.get(from), driver.get(to)]);
     const isApplied = await driver.call<boolean>({
       op: 'txn',
-      if: [{ key: from, version: a.version }, { key: to, version: b.version }],
+      if: [
+        { key: from, version: a.version },
+        { key: to, version: b.version },
+      ],
       put: { [from]: String(Number(a.value) - amount), [to]: String(Number(b.value) + amount) },
     });
     if (isApplied) this.moved += amount;
@@ -102,7 +110,9 @@ class Workload {
 test('transfers keep their sum, tokens only rise, and no write is lost or repeated', async () => {
   await site.admin.kv.put(ACCOUNTS[0], String(TOTAL));
   await site.admin.kv.put(ACCOUNTS[1], '0');
-  const followers = drivers.map((driver) => driver.start({ op: 'follow', prefix: 'app/accounts/' }));
+  const followers = drivers.map((driver) =>
+    driver.start({ op: 'follow', prefix: 'app/accounts/' }),
+  );
   const workload = new Workload();
   await workload.everyJobSucceeds();
   const [first, second] = site.cluster.gateways as ServerSlot[];
@@ -133,6 +143,10 @@ test('transfers keep their sum, tokens only rise, and no write is lost or repeat
 
 test('if no server responds, a try-lock does not report the lock as taken', async () => {
   for (const gateway of site.cluster.gateways) await gateway.process.stop('SIGKILL');
-  const tries = drivers.map((driver) => driver.start({ op: 'lock', name: 'app/cron', ttl: TTL, wait: 0 }));
-  expect(await Promise.all(tries.map((one) => one.error()))).toEqual(CLIENTS.map(() => 'unavailable'));
+  const tries = drivers.map((driver) =>
+    driver.start({ op: 'lock', name: 'app/cron', ttl: TTL, wait: 0 }),
+  );
+  expect(await Promise.all(tries.map((one) => one.error()))).toEqual(
+    CLIENTS.map(() => 'unavailable'),
+  );
 });

@@ -1,6 +1,12 @@
 /** What every client library must do, through two gateways with TLS and authentication. */
 import { AlarmAction, AlarmType, LeaseService, MaintenanceService } from '@conclave/wire';
-import { CLIENTS, type ClientName, Driver, type Operation, driverCommand } from '../testing/conformance/driver.js';
+import {
+  CLIENTS,
+  type ClientName,
+  Driver,
+  type Operation,
+  driverCommand,
+} from '../testing/conformance/driver.js';
 import { SecuredSite } from '../testing/conformance/secured-site.js';
 import { until } from '../testing/process.js';
 
@@ -48,7 +54,9 @@ describe.each(CLIENTS)('%s', (client) => {
     const entries = keys.map((key, i) => [key, `${i} Zürich\r\n\u0085\u2028data: `] as const);
     for (const [key, value] of entries) await driver.call({ op: 'put', key, value });
     for (const [key, value] of entries) expect((await site.admin.kv.get(key))?.text()).toBe(value);
-    expect(await driver.call({ op: 'list', prefix: at('text/') })).toEqual(Object.fromEntries(entries));
+    expect(await driver.call({ op: 'list', prefix: at('text/') })).toEqual(
+      Object.fromEntries(entries),
+    );
     expect(await driver.call({ op: 'delete', key: keys[0]! })).toBe(true);
     expect(await driver.call({ op: 'delete', key: keys[0]! })).toBe(false);
     expect((await driver.get(keys[0]!)).value).toBeNull();
@@ -57,7 +65,9 @@ describe.each(CLIENTS)('%s', (client) => {
   test('of eight writes that depend on a missing key, one is applied', async () => {
     const [driver, key] = [drivers[client], at('claim')];
     const { version } = await driver.get(key);
-    const claims = Array.from({ length: 8 }, (_, i) => driver.call({ op: 'put', key, value: String(i), version }));
+    const claims = Array.from({ length: 8 }, (_, i) =>
+      driver.call({ op: 'put', key, value: String(i), version }),
+    );
     const results = await Promise.all(claims);
     expect(results.filter(Boolean)).toHaveLength(1);
     expect((await driver.get(key)).value).toBe(String(results.indexOf(true)));
@@ -68,7 +78,9 @@ describe.each(CLIENTS)('%s', (client) => {
     for (const key of [a, at('txn/c'), at('txn/old/1')]) await site.admin.kv.put(key, '0');
     const txn = {
       op: 'txn' as const,
-      if: await Promise.all([a, b].map(async (key) => ({ key, version: (await driver.get(key)).version }))),
+      if: await Promise.all(
+        [a, b].map(async (key) => ({ key, version: (await driver.get(key)).version })),
+      ),
       delete: [at('txn/c')],
       deletePrefixes: [at('txn/old/')],
     };
@@ -78,7 +90,8 @@ describe.each(CLIENTS)('%s', (client) => {
   });
 
   test('concurrent read-modify-writes lose no update', async () => {
-    const increment = (): Promise<number> => drivers[client].call({ op: 'increment', key: at('count') });
+    const increment = (): Promise<number> =>
+      drivers[client].call({ op: 'increment', key: at('count') });
     const counts = await Promise.all(Array.from({ length: 8 }, increment));
     expect(counts.sort((a, b) => a - b)).toEqual([1, 2, 3, 4, 5, 6, 7, 8]);
   });
@@ -95,7 +108,9 @@ describe.each(CLIENTS)('%s', (client) => {
     await waiter.cancel();
     await queued(name, 1);
     // The holder's own limit on the wait has passed by now.
-    expect(await driver.call({ op: 'put', key: at('late'), value: '', lock: holder.id })).toBe(true);
+    expect(await driver.call({ op: 'put', key: at('late'), value: '', lock: holder.id })).toBe(
+      true,
+    );
     await holder.cancel();
     expect(await site.queue(name)).toEqual([]);
   });
@@ -108,7 +123,9 @@ describe.each(CLIENTS)('%s', (client) => {
     expect(await driver.call({ op: 'leader', name })).toBeNull();
     const holder = driver.start({ op: 'lock', name, ttl, wait: 0 });
     await holder.held();
-    expect(await driver.call({ op: 'put', key: at('state'), value: '', lock: holder.id })).toBe(true);
+    expect(await driver.call({ op: 'put', key: at('state'), value: '', lock: holder.id })).toBe(
+      true,
+    );
     for (const other of Object.values(drivers))
       expect(await other.start({ op: 'lock', name, ttl, wait: 0 }).error()).toBe('taken');
     await Promise.all([holder.cancel(), nested.cancel()]);
@@ -131,7 +148,8 @@ describe.each(CLIENTS)('%s', (client) => {
     const [driver, name] = [drivers[client], at('election')];
     const leader = driver.start({ op: 'lead', name, value: client, ttl: SHORT_TTL });
     const token = await leader.held();
-    for (const other of Object.values(drivers)) expect(await other.call({ op: 'leader', name })).toBe(client);
+    for (const other of Object.values(drivers))
+      expect(await other.call({ op: 'leader', name })).toBe(client);
     await revokeHolder(name);
     await leader.until(() => leader.tokens.length > 1);
     expect(leader.events.slice(0, 2)).toEqual([{ token }, 'lost']);
@@ -155,7 +173,9 @@ describe.each(CLIENTS)('%s', (client) => {
   test('a wrong password and a missing permission have their own errors', async () => {
     const stranger = start(client, { LOGIN: 'app:wrong' });
     expect(await stranger.start({ op: 'get', key: at('a') }).error()).toBe('unauthenticated');
-    expect(await drivers[client].start({ op: 'lock', name: 'other', ttl, wait: 0 }).error()).toBe('denied');
+    expect(await drivers[client].start({ op: 'lock', name: 'other', ttl, wait: 0 }).error()).toBe(
+      'denied',
+    );
     expect(await drivers[client].start({ op: 'follow', prefix: 'other/' }).error()).toBe('denied');
   });
 
@@ -197,7 +217,9 @@ test('waiters keep their places through a restart of every server, and take over
 
 test('with the first gateway down, exactly one new client gets a lock that it only tries', async () => {
   await site.cluster.gateways[0]!.process.stop('SIGKILL');
-  const tries = CLIENTS.map((client) => start(client).start({ op: 'lock', name: 'app/shared/cron', ttl, wait: 0 }));
+  const tries = CLIENTS.map((client) =>
+    start(client).start({ op: 'lock', name: 'app/shared/cron', ttl, wait: 0 }),
+  );
   for (const one of tries) await one.until(() => one.tokens.length > 0 || one.end !== null);
   const outcomes = tries.map(({ end }) => end?.error ?? 'held');
   expect(outcomes.sort()).toEqual(['held', 'taken', 'taken', 'taken']);

@@ -5,16 +5,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Client } from '@conclave/sdk';
-import {
-  AuthService,
-  ClusterService,
-  MaintenanceService,
-  Permission,
-  PermissionType,
-  prefixRange,
-} from '@conclave/wire';
-import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import type { TestCluster } from '../testing/cluster/cluster.js';
+import { SecuredSite, type ServerSlot } from '../testing/conformance/secured-site.js';
 import { type ProgramKind, buildWorker, runSdkWorker } from '../testing/lock-workers/workers.js';
 import { TestProcess, until } from '../testing/process.js';
 
@@ -29,66 +21,30 @@ const PROGRESS_MS = 300_000;
 
 type Kind = ProgramKind | 'sdk';
 
+let site: SecuredSite;
 let cluster: TestCluster;
-const clients: Client[] = [];
 /** Each worker leads a process group, because the shell scripts have children. */
 const groups: TestProcess[] = [];
 const file = (name: string): string => join(cluster.directory, name);
 
 afterEach(async () => {
-  for (const client of clients.splice(0)) client.close();
   for (const { exit, pid } of groups.splice(0)) if (exit === null) process.kill(-pid, 'SIGKILL');
-  await cluster?.stop();
+  await site?.stop();
 });
-
-function sdk(login = {}): Client {
-  const logger = { info() {}, warn() {} };
-  const endpoints = cluster.endpoints.split(',');
-  clients.push(new Client({ endpoints, tls: cluster.tls, timeoutMs: 25_000, logger, ...login }));
-  return clients.at(-1)!;
-}
-
-async function startCluster(): Promise<Client> {
-  cluster = await TestCluster.start({
-    members: 3,
-    gateways: 2,
-    tls: true,
-    flags: ['--bcrypt-cost=4'],
-  });
-  const admin = sdk();
-  await admin.kv.put('app/counter', '0');
-  const perm = Permission.create({ permType: PermissionType.READWRITE, ...prefixRange('app/') });
-  await admin.request(AuthService.roleAdd, { name: 'app' });
-  await admin.request(AuthService.roleGrantPermission, { name: 'app', perm });
-  for (const name of ['root', 'app']) {
-    await admin.request(AuthService.userAdd, { name, password: 'secret' });
-    await admin.request(AuthService.userGrantRole, { user: name, role: name });
-  }
-  await admin.request(AuthService.authEnable, {});
-  return sdk({ user: { name: 'root', password: 'secret' } });
-}
 
 /** Returns the name of each worker, and a promise that rejects if it fails. */
 async function startWorkers(kinds: readonly Kind[]): Promise<Map<string, Promise<void>>> {
   writeFileSync(file('log'), '');
   const login = ['--endpoints', cluster.endpoints, '--user', 'app:secret', '--dial-timeout=30s'];
   const flags = [...cluster.pki.clientFlags('shared'), ...login];
-  const env = {
-    ENDPOINTS: cluster.endpoints,
-    LOGIN: 'app:secret',
-    CA_FILE: file('ca.crt'),
-    CERT_FILE: file('shared.crt'),
-    KEY_FILE: file('shared.key'),
-    TTL: String(TTL_SECONDS),
-    no_proxy: '127.0.0.1',
-  };
+  const env = { ...site.settings, TTL: String(TTL_SECONDS), no_proxy: '127.0.0.1' };
   const commands = new Map<Kind, (name: string) => string[]>();
   for (const kind of kinds)
     if (kind !== 'sdk') commands.set(kind, await buildWorker(kind, cluster.directory, flags));
   const work = async (kind: Kind, name: string): Promise<void> => {
     const command = commands.get(kind)?.(name);
     if (command === undefined) {
-      const client = sdk({ user: { name: 'app', password: 'secret' } });
+      const client = site.connect('app');
       return runSdkWorker(client, name, cluster.directory, TTL_SECONDS);
     }
     const worker = new TestProcess('setsid', ['env', '-C', cluster.directory, ...command], env);
@@ -103,13 +59,12 @@ async function startWorkers(kinds: readonly Kind[]): Promise<Map<string, Promise
   );
 }
 
-async function kill(server: GatewaySlot | MemberSlot): Promise<void> {
+async function kill(server: ServerSlot): Promise<void> {
   await server.process.stop('SIGKILL');
-  if ('dataDir' in server) cluster.startMember(server);
-  else cluster.startGateway(server);
+  site.restart(server);
 }
 
-async function freeze({ process }: GatewaySlot | MemberSlot): Promise<void> {
+async function freeze({ process }: ServerSlot): Promise<void> {
   process.kill('SIGSTOP');
   await pause(FROZEN_MS);
   process.kill('SIGCONT');
@@ -119,7 +74,9 @@ const lines = (): string[] => readFileSync(file('log'), 'utf8').split('\n').slic
 
 test('seven kinds of client never overlap, lose no increment, and all get their turn', async () => {
   const kinds: Kind[] = ['curl', 'python', 'go', 'sdk', 'conclavectl', 'etcdctl', 'concurrency'];
-  const admin = await startCluster();
+  site = await SecuredSite.start(3);
+  ({ cluster } = site);
+  await site.admin.kv.put('app/counter', '0');
   const workers = await startWorkers(kinds);
   const finished = Promise.all(workers.values());
   const everyoneWorks = async (): Promise<void> => {
@@ -135,16 +92,14 @@ test('seven kinds of client never overlap, lose no increment, and all get their 
     const done = until('each worker has had the lock', () => idle().length === 0, PROGRESS_MS);
     await Promise.race([finished, done.catch(() => expect(idle()).toEqual([]))]);
   };
-  const leader = async (): Promise<MemberSlot> => {
-    const status = await admin.request(MaintenanceService.status, {});
-    const { members } = await admin.request(ClusterService.memberList, {});
-    const { name } = members.find(({ ID }) => ID === status.leader)!;
-    return cluster.members.find((member) => member.name === name)!;
-  };
 
   await everyoneWorks();
   for (const fault of [kill, freeze]) {
-    for (const target of [() => cluster.gateways[0]!, leader, () => cluster.gateways[1]!]) {
+    for (const target of [
+      () => cluster.gateways[0]!,
+      () => site.leader(),
+      () => cluster.gateways[1]!,
+    ]) {
       await fault(await target());
       await cluster.ready();
       await everyoneWorks();
@@ -158,5 +113,5 @@ test('seven kinds of client never overlap, lose no increment, and all get their 
     .filter((line) => line.startsWith('begin'))
     .flatMap((line, i) => [line, `${line.replace('begin', 'end')} ${i + 1}`]);
   expect(actual).toEqual(expected);
-  expect((await admin.kv.get('app/counter'))?.text()).toBe(String(expected.length / 2));
+  expect((await site.admin.kv.get('app/counter'))?.text()).toBe(String(expected.length / 2));
 });

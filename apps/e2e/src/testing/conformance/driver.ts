@@ -115,10 +115,16 @@ export class Driver {
     const env = { ...process.env, PYTHONPATH, no_proxy: '127.0.0.1', ...settings };
     this.#child = spawn(command, args, { env });
     this.#child.stdin.on('error', () => undefined);
-    this.#child.stderr.on('data', (chunk) => (this.#log = (this.#log + String(chunk)).slice(-4_000)));
-    createInterface(this.#child.stdout).on('line', (text) => this.#receive(JSON.parse(text) as Line));
+    this.#child.stderr.on(
+      'data',
+      (chunk) => (this.#log = (this.#log + String(chunk)).slice(-4_000)),
+    );
+    createInterface(this.#child.stdout).on('line', (text) =>
+      this.#receive(JSON.parse(text) as Line),
+    );
     this.#exited = once(this.#child, 'close').then(([code]) => {
-      for (const id of this.#operations.keys()) this.#receive({ id, error: 'exit', message: this.#log });
+      for (const id of this.#operations.keys())
+        this.#receive({ id, error: 'exit', message: this.#log });
       return code as number | null;
     });
   }
