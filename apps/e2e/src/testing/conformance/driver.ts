@@ -105,6 +105,7 @@ export class Driver {
   readonly #exited: Promise<number | null>;
   #log = '';
   #lastId = 0;
+  #hasExited = false;
 
   constructor(
     readonly name: ClientName,
@@ -123,6 +124,7 @@ export class Driver {
       this.#receive(JSON.parse(text) as Line),
     );
     this.#exited = once(this.#child, 'close').then(([code]) => {
+      this.#hasExited = true;
       for (const id of this.#operations.keys())
         this.#receive({ id, error: 'exit', message: this.#log });
       return code as number | null;
@@ -130,6 +132,7 @@ export class Driver {
   }
 
   start(request: Request): Operation {
+    if (this.#hasExited) throw new Error(`the driver of ${this.name} has exited: ${this.#log}`);
     const id = ++this.#lastId;
     const send = (line: object): void => void this.#child.stdin.write(`${JSON.stringify(line)}\n`);
     const name = `${this.name}: ${JSON.stringify(request)}`;
