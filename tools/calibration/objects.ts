@@ -139,7 +139,9 @@ function stateSizes({ add, isPacked = false, count = COUNT }: StateKind): Sizes 
   const settings = { cacheBytesMax: 0, ...(isPacked && { smallIndexKeys: 0 }) };
   const [member, log] = [new Member(settings), new LogWriter()];
   const counted = (): number =>
-    residentBytes(member.machine.footprint) + residentBytes(member.machine.boundedFootprint);
+    residentBytes(member.machine.footprint) +
+    residentBytes(member.machine.boundedFootprint) +
+    (member.machine.v2.history?.bytes ?? 0);
   times(count, (i) => {
     add(member, log, i);
     if (i % 1_024 < 1_023) return;

@@ -28,7 +28,7 @@ const REFUSAL = new RegExp(
     // An overloaded server resets new connections, on which the SDK has sent nothing.
     '^SDK unavailable: dial |' +
     // The events of v2 writes must fit into memory.
-    '"errorCode":300.*(request is too large|database space exceeded)|POST too large',
+    '"errorCode":300.*request is too large|POST too large',
 );
 
 function describe(error: unknown): string {

@@ -66,7 +66,6 @@ const LISTED_KEYS = 100_000;
 const USERS = 3_000;
 const PERMISSIONS = 1_000;
 const WATCHED_KEYS = 30;
-const V2_EVENTS = 1_000;
 /** The most that `/api/txn` accepts in every case. */
 const HTTP_TXN_PUTS = 125;
 
@@ -141,17 +140,13 @@ const WRITES: Record<string, Phase> = {
   // Members hold v2 values in memory, so all clients write one key.
   'puts-v2': {
     async run(load) {
-      const { operator, random, results } = load;
+      const { random } = load;
       const [plain, escaped] = ['v', '%3C'].map((one) =>
         bytesOf(`value=${one.repeat(LARGE.length)}`),
       );
       await burst(load, 1, (client) =>
         client.http('PUT', '/v2/keys/put', random.chance(0.1) ? escaped : plain),
       );
-      // Small writes still succeed, and displace the large events.
-      await operator.http('DELETE', '/v2/keys/put').catch(() => undefined);
-      await repeat(V2_EVENTS, () => operator.http('PUT', '/v2/keys/put', 'value=v'));
-      results.counts.ok++;
     },
   },
   'puts-websocket': bursts(1, (client, i) =>
@@ -202,6 +197,7 @@ const lists = (list: Request): Phase => ({
   async run(load) {
     await burst({ ...load, clients: load.patientClients }, 1, list);
     assert.equal(load.results.counts['timed out'], 0, 'a list with a long deadline has timed out');
+    assert.ok(load.results.counts.ok > 0, 'every list with a long deadline was refused');
     await burst(load, 1, list);
   },
 });

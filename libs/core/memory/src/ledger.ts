@@ -8,7 +8,7 @@ import { type Probe, type Scheduler, announceAllocation } from '@conclave/base';
 import { Caches } from './caches.js';
 import { ClientBudget } from './client-budget.js';
 import { type Footprint, type MemoryCapacity, memoryShare, residentBytes } from './footprint.js';
-import { type MemoryHost, type MemoryPlan, STATE_SHARE_MAX, backstopBytes } from './plan.js';
+import { type MemoryHost, type MemoryPlan, backstopBytes } from './plan.js';
 import { BACKSTOP_BYTES_MIN, RequestBudget, type RequestRoom } from './request-budget.js';
 import { RESPONSE_COPIES } from './response-budget.js';
 
@@ -24,9 +24,6 @@ const PLAN_MS = 10_000;
 const CACHED_SHARE = 1 / 2;
 /** Unread events take at most this part of what is free. */
 const EVENTS_SHARE = 1 / 3;
-/** One write may keep this part of what is left below this usage, so large ones leave room for small ones. */
-const KEPT_SHARE = 1 / 4;
-const KEPT_USAGE_MAX = 0.98;
 /** A member whose data exceeds its limit must still accept the requests that empty it. */
 const ROOM_BYTES_MIN = 8 * 2 ** 20;
 /** Several scans can run at once, each with rows that it has read ahead. */
@@ -119,14 +116,6 @@ export class MemoryLedger implements RequestRoom {
       advice: `send smaller requests, or raise ${limit}`,
     });
     return false;
-  }
-
-  /** Reports whether the state may grow by this much, beside the work in progress, and raise no alarm. */
-  canKeep(bytes: number): boolean {
-    const bytesMax = KEPT_USAGE_MAX * STATE_SHARE_MAX * this.#plan.state.totalBytes;
-    const heldBytes = residentBytes(this.#ports.state()) + this.setAsideBytes;
-    const leftBytes = KEPT_SHARE * Math.max(0, bytesMax - heldBytes);
-    return bytes <= leftBytes || this.#refuse(bytes, leftBytes);
   }
 
   /** Returns how many rows of at most this size a scan may read before it knows their sizes. */

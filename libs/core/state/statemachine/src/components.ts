@@ -1,7 +1,7 @@
 /** The components of the state, and their rows. The store manages its own rows. */
 import { AuthStore, Tokens } from '@conclave/auth';
 import { ETCD_DEFAULTS, type EngineOp, type EngineRow } from '@conclave/base';
-import { type Footprint, residentBytes } from '@conclave/memory';
+import type { Footprint } from '@conclave/memory';
 import { Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
 import type { KvStore } from '@conclave/mvcc';
 import type { RequestHeader } from '@conclave/wire';
@@ -73,34 +73,23 @@ export class StateComponents {
     this.upgrade = new UpgradeProgress({ feature, featureSupported, members });
   }
 
-  /** The sum of `footprints`, and the counted part of the v2 events. */
+  /** The sum of `footprints`. */
   get footprint(): Footprint {
-    const { heapBytes, nativeBytes } = this.#deletable;
-    return { heapBytes, nativeBytes: nativeBytes + this.#countedHistoryBytes };
-  }
-
-  /** See `Machine.boundedFootprint`. */
-  get boundedFootprint(): Footprint {
-    const [gateways, clients] = [this.sessions.footprint, this.clientSessions.footprint];
-    const historyBytes = this.v2.historyBytes - this.#countedHistoryBytes;
-    return {
-      heapBytes: this.tokens.heapBytes + gateways.heapBytes + clients.heapBytes,
-      nativeBytes: historyBytes + gateways.nativeBytes + clients.nativeBytes,
-    };
-  }
-
-  get #deletable(): Footprint {
-    const [index, v2] = [this.store.footprint, this.v2.footprint];
+    const index = this.store.footprint;
+    const v2 = this.v2.footprint;
     return {
       heapBytes: index.heapBytes + v2.heapBytes + this.leases.heapBytes + this.auth.heapBytes,
       nativeBytes: index.nativeBytes + v2.nativeBytes,
     };
   }
 
-  /** No request empties the history of v2 events, so it counts only as far as deletions can undo that. */
-  get #countedHistoryBytes(): number {
-    const { historyBytes } = this.v2;
-    return historyBytes && Math.min(historyBytes, residentBytes(this.#deletable));
+  /** See `Machine.boundedFootprint`. */
+  get boundedFootprint(): Footprint {
+    const [gateways, clients] = [this.sessions.footprint, this.clientSessions.footprint];
+    return {
+      heapBytes: this.tokens.heapBytes + gateways.heapBytes + clients.heapBytes,
+      nativeBytes: gateways.nativeBytes + clients.nativeBytes,
+    };
   }
 
   /** The components that clients can enlarge without limit. All others have a fixed bound. */

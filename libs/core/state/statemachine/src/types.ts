@@ -152,8 +152,8 @@ export interface Machine {
   readonly footprint: Footprint;
   readonly footprints: readonly KindFootprint[];
   /**
-   * What tokens, sessions and the other v2 events take in addition. They have fixed bounds and no request
-   * deletes them, so they must not raise an alarm.
+   * What tokens and sessions take in addition. They have fixed bounds and no request deletes them, so they
+   * must not raise an alarm.
    */
   readonly boundedFootprint: Footprint;
   /** The revoked certificates, as the same object until they change. */

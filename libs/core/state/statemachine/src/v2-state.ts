@@ -7,14 +7,14 @@
  * first v2 entry, and does not load a state that has v2 keys or events. It never skips either.
  */
 import type { EngineOp, EngineRow } from '@conclave/base';
-import type { Footprint } from '@conclave/memory';
+import type { Cache, Footprint } from '@conclave/memory';
 import { V2Counts, V2HeadRow, type V2Request } from '@conclave/wire';
 import { RowKind, V2_HEAD_KEY } from './persistence/rows.js';
 
 export interface V2State {
   readonly footprint: Footprint;
-  /** The retained events, which `footprint` omits. */
-  readonly historyBytes: number;
+  /** The retained events, which `footprint` omits. No command depends on them, so members may differ. */
+  readonly history?: Cache;
   /** Does a slice of the work of `apply` ahead, without changing the state. Returns true when done. */
   prepare(request: V2Request): boolean;
   /** Returns the encoded response without its Raft fields, or null for an unsupported method. */
@@ -38,7 +38,6 @@ export const V2_UNSUPPORTED = 'the cluster has v2 data, but this build does not 
 
 export class V2IndexOnly implements V2State {
   readonly footprint = { heapBytes: 0, nativeBytes: 0 };
-  readonly historyBytes = 0;
   #head: V2HeadRow | null = null;
   #dirty = false;
 

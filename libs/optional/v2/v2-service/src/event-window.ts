@@ -2,13 +2,16 @@
  * The store's most recent events, for waits that start at a past index.
  *
  * Each index from `start` to `last` is one change. Member changes imported from etcd have an index
- * but no event.
+ * but no event. If memory is short, the window shrinks like a cache, and a wait for an older index fails.
  */
+import type { Cache } from '@conclave/memory';
 import { V2_EVENTS_MAX } from '@conclave/statemachine';
 import { type V2Event, V2StoreError, V2StoreErrorCode } from './types.js';
 
 /** Events contain values, so large values shorten the window. */
 const BYTES_MAX = 64 * 1024 * 1024;
+/** A full window of ordinary events never shrinks. */
+const BYTES_MIN = 4 * 1024 * 1024;
 
 export interface WaitQuery {
   /** Empty for the root. */
@@ -26,11 +29,12 @@ export interface WindowChanges {
   readonly added: readonly V2Event[];
 }
 
-export class EventWindow {
+export class EventWindow implements Cache {
   readonly #events = new Map<number, V2Event>();
   #start = 1;
   #last = 0;
   #bytes = 0;
+  #bytesMax = BYTES_MAX;
   /** The events in `[#rowsFrom, #rowsTo]` have been persisted. */
   #rowsFrom = 1;
   #rowsTo = 0;
@@ -39,9 +43,15 @@ export class EventWindow {
     return this.#bytes;
   }
 
-  /** The bytes that can be added before the oldest events make room. */
-  get spareBytes(): number {
-    return BYTES_MAX - this.#bytes;
+  /** A cluster without v2 events takes nothing from the other caches. */
+  get plannedBytes(): number {
+    return this.#events.size === 0 ? 0 : BYTES_MAX;
+  }
+
+  resize(bytesMax: number): void {
+    if (this.#events.size === 0) return;
+    this.#bytesMax = Math.max(BYTES_MIN, bytesMax);
+    this.#trim();
   }
 
   get start(): number {
@@ -114,7 +124,8 @@ export class EventWindow {
   }
 
   #trim(): void {
-    while (this.#last - this.#start >= V2_EVENTS_MAX || this.#bytes > BYTES_MAX) {
+    const isTooLarge = (): boolean => this.#bytes > this.#bytesMax && this.#events.size > 1;
+    while (this.#last - this.#start >= V2_EVENTS_MAX || isTooLarge()) {
       const event = this.#events.get(this.#start);
       if (event !== undefined) this.#bytes -= event.json.length;
       this.#events.delete(this.#start++);

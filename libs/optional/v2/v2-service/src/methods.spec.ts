@@ -1,5 +1,5 @@
-import { decodeUtf8, encodeUtf8 } from '@conclave/base';
-import { fixedMemory, residentBytes } from '@conclave/memory';
+import { decodeUtf8 } from '@conclave/base';
+import { fixedMemory } from '@conclave/memory';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { V2Request, V2Response, V2Service, EtcdError } from '@conclave/wire';
 import { Bench, type TestCall } from '../../../../core/server/api/src/testing/bench.js';
@@ -56,7 +56,7 @@ test('returns a store error as a response with the current index', () => {
 
 test('large events must fit into memory, and small writes and deletes always do', () => {
   const kB = (n: number) => ({ heapBytes: Infinity, totalBytes: n * 1_000 });
-  const plan = { ...fixedMemory().plan(), state: kB(360), usable: kB(680) };
+  const plan = { ...fixedMemory().plan(), state: kB(320), usable: kB(640) };
   const bench = new Bench({ memoryHost: { plan: () => plan, usedBytes: () => 0 } });
   bench.replica.raiseFeature(FEATURE_SUPPORTED);
   const status = (val: string, path = '/a') => bench.status(DO, { method: 'PUT', path, val });
@@ -65,47 +65,30 @@ test('large events must fit into memory, and small writes and deletes always do'
   const release = bench.api.ledger.setAside(600_000);
   expect(status(large)).toBe(`8 ${EtcdError.TOO_MANY_REQUESTS}`);
   release();
-  const noSpace = `8 ${EtcdError.NO_SPACE}`;
-  expect([1, 2, 3, 4, 5].map(() => status(large))).toEqual(['0 ', '0 ', '0 ', '0 ', noSpace]);
-  expect(bench.ok(DO, { method: 'DELETE', path: '/a' }).error).toBeNull();
-  // Newer events displace the large ones.
-  for (let i = 0; i < 1_000; i++) expect(status('', '/b')).toBe('0 ');
   expect([status(large), bench.api.ledger.setAsideBytes]).toEqual(['0 ', 0]);
+  expect(status('', '/b')).toBe('0 ');
+  expect(bench.ok(DO, { method: 'DELETE', path: '/a' }).error).toBeNull();
 });
 
-test('data that is stored later leaves room for large events, and deleting it frees that too', () => {
-  /** Returns the number of keys that fit. */
-  const fill = (events: number) => {
-    const bench = new Bench({ memoryHost: fixedMemory({ heapBytes: Infinity, totalBytes: 1e6 }) });
+test('the history of large events shrinks if memory is short, and raises no alarm', () => {
+  const MIB = 2 ** 20;
+  const retained = (totalBytes: number) => {
+    const capacity = { heapBytes: Infinity, totalBytes };
+    const plan = { ...fixedMemory(capacity).plan(), usable: capacity };
+    const bench = new Bench({ memoryHost: { plan: () => plan, usedBytes: () => 0 } });
     bench.replica.raiseFeature(FEATURE_SUPPORTED);
-    for (let i = 0; i < events; i++)
-      bench.ok(DO, { method: 'PUT', path: '/a', val: 'v'.repeat(20_000) });
-    bench.ok(DO, { method: 'DELETE', path: '/a' });
-    const { machine } = bench.replica;
-    const emptyBytes = residentBytes(machine.footprint);
-    const key = (i: number) => encodeUtf8(String(i).padEnd(1_000));
-    let keys = 0;
-    while (bench.status('/etcdserverpb.KV/Put', { key: key(keys) }) === '0 ') keys++;
-    const totalBytes = residentBytes(machine.footprint) + residentBytes(machine.boundedFootprint);
-    return { keys, emptyBytes, totalBytes };
+    const { etcdIndex: since } = put(bench, '/a', { val: 'v'.repeat(MIB / 32) });
+    for (let i = 0; i < 320; i++) {
+      put(bench, '/a', { val: 'w'.repeat(MIB / 32) });
+      bench.api.ledger.poll(i);
+    }
+    const { window } = v2StoreOf(bench.replica.machine);
+    const first = window.find({ path: '/a', isRecursive: false, since, isResumed: false });
+    expect(bench.replica.machine.alarms).toEqual([]);
+    return { mib: Math.round(window.bytes / MIB), first };
   };
-  const [without, withEvents] = [fill(0), fill(10)];
-  expect(withEvents.totalBytes).toBeLessThan(1e6);
-  expect(withEvents.keys).toBeLessThan(0.7 * without.keys);
-  expect(withEvents.emptyBytes).toBeLessThanOrEqual(2 * without.emptyBytes);
-});
-
-test('large events stop before they raise the alarm of a nearly full member', () => {
-  const bench = new Bench({ memoryHost: fixedMemory({ heapBytes: Infinity, totalBytes: 1e6 }) });
-  bench.replica.raiseFeature(FEATURE_SUPPORTED);
-  const put = (key: string) => bench.status('/etcdserverpb.KV/Put', { key: encodeUtf8(key) });
-  const { machine } = bench.replica;
-  for (let i = 0; residentBytes(machine.footprint) < 750_000; i++) put(String(i).padEnd(1_000));
-  let events = 0;
-  while (bench.status(DO, { method: 'PUT', path: '/a', val: 'v'.repeat(4_100) }) === '0 ') events++;
-  bench.replica.advance(2_000);
-  expect(events).toBeGreaterThan(5);
-  expect({ put: put('small'), alarms: machine.alarms }).toEqual({ put: '0 ', alarms: [] });
+  expect(retained(12 * MIB)).toMatchObject({ mib: expect.closeTo(5, -0.5), first: { code: 401 } });
+  expect(retained(4_096 * MIB)).toMatchObject({ mib: 20, first: { path: '/a' } });
 });
 
 test('measures a TTL with the clock of the member instead of the caller', () => {

@@ -26,7 +26,7 @@ import type { V2Times } from './v2-times.js';
 const NS_PER_MS = 1_000_000n;
 /** Every member holds all v2 keys in memory. */
 const KEYS_BYTES_MAX = 512 * 1024 * 1024;
-/** A full history of events with shorter values takes little memory. */
+/** The memory that a call has taken covers an event with shorter values. */
 const SMALL_EVENT_LENGTH = 4_096;
 const EVENT_FIELD = 4;
 
@@ -132,7 +132,7 @@ function admitEvent(api: ApiContext, call: UnaryCall, { path, val, refresh }: V2
   const previous = node instanceof V2StoreError ? '' : node.value;
   if (val.length + previous.length <= SMALL_EVENT_LENGTH) return true;
   const bytes = quotedLengthMax(val) + quotedLengthMax(previous);
-  return api.writeMemory.admitEvent(call, bytes, Math.min(bytes, store.window.spareBytes));
+  return api.writeMemory.admitEvent(call, bytes);
 }
 
 /** Rebases the expiration time from the caller's clock to this member's clock. */

@@ -1,6 +1,6 @@
 /** Connects the v2 store to the state machine. */
 import { EMPTY_BYTES, type EngineOp, type EngineRow, assert } from '@conclave/base';
-import type { Footprint } from '@conclave/memory';
+import type { Cache, Footprint } from '@conclave/memory';
 import { type Machine, RowKind, type V2State } from '@conclave/statemachine';
 import { type V2Request, V2Response } from '@conclave/wire';
 import { V2Store } from './store.js';
@@ -13,8 +13,8 @@ export class V2Keys implements V2State {
     return { heapBytes: this.store.tree.heapBytes, nativeBytes: 0 };
   }
 
-  get historyBytes(): number {
-    return this.store.window.bytes;
+  get history(): Cache {
+    return this.store.window;
   }
 
   prepare(request: V2Request): boolean {

@@ -31,6 +31,7 @@ export function memberLedger(
   const caches = [
     ...machine.store.caches,
     machine.auth.cache,
+    machine.v2.history,
     watches.blocks,
     auth?.passwords.cache,
   ];

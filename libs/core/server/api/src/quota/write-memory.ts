@@ -110,19 +110,13 @@ export class WriteMemory {
     return false;
   }
 
-  /**
-   * Like `admit`, for a write that creates an event, which can be much larger than its request. A history
-   * of events then grows by `keptBytes`.
-   */
-  admitEvent(call: UnaryCall, eventBytes: number, keptBytes: number): boolean {
+  /** Like `admit`, for a write that creates an event, which can be much larger than its request. */
+  admitEvent(call: UnaryCall, eventBytes: number): boolean {
     const ledger = this.#ledger;
     const bytes = REQUEST_COPIES * eventBytes;
     if (!ledger.fits({ heapBytes: 0, nativeBytes: bytes }))
       call.end(Status.INVALID_ARGUMENT, EtcdError.REQUEST_TOO_LARGE);
-    else if (keptBytes === 0 || ledger.canKeep(keptBytes)) this.#setAside(call, bytes);
-    else if (ledger.setAsideBytes > 0)
-      call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
-    else call.fail('no-space');
+    else this.#setAside(call, bytes);
     return !call.isFinished;
   }
 
