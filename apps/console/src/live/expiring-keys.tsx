@@ -38,7 +38,7 @@ export async function listExpiringKeys(
   const queues = new Set(locks.map(({ name }) => `${toByteString(name)}/`));
   const isQueued = (key: Uint8Array, lease: bigint): boolean => {
     const prefix = prefixOf(toByteString(key));
-    return queues.has(prefix) && isWaiter(prefix, { key, lease });
+    return queues.has(prefix) && isWaiter(prefix, { key, lease, version: 1 });
   };
   const all = leases
     .flatMap(({ keys, lease, ttl, grantedTtl }) =>

@@ -164,7 +164,7 @@ test('a semaphore limits its holders, and each release admits one waiter', async
 });
 
 test("rejects a holder's key that has lost its lease, and would block forever", async () => {
-  await one.kv.put('jobs/694d77aa9e38260f', 'x');
+  for (const value of ['created', 'overwritten']) await one.kv.put('jobs/694d77aa9e38260f', value);
   await expect(one.acquire('jobs')).rejects.toThrow('key "jobs/694d77aa9e38260f" has no lease');
   expect(await queueKeys('jobs')).toEqual(['jobs/694d77aa9e38260f']);
 });

@@ -32,9 +32,13 @@ export function queueOf(name: string): KeyRange {
   return prefix(`${name}/`);
 }
 
-export function isWaiterOf(space: KeySpace, name: string, { keyBytes, lease }: Entry): boolean {
+export function isWaiterOf(
+  space: KeySpace,
+  name: string,
+  { keyBytes, lease, version }: Entry,
+): boolean {
   const storedPrefix = toByteString(space.toStoredKey(queueOf(name).key));
-  return isWaiter(storedPrefix, { key: space.toStoredKey(keyBytes), lease });
+  return isWaiter(storedPrefix, { key: space.toStoredKey(keyBytes), lease, version });
 }
 
 /**

@@ -14,7 +14,7 @@ test.each([
   ["etcd's recipe", 'a/2a', 0x2an, true],
   ['the HTTP API', `a/${UUID}`, leaseFor('a/'), true],
   ['an unknown recipe', 'a/host-1', 7n, true],
-  ['a holder that has overwritten its key', 'a/694d8c1f2b3a4e05', 0n, true],
+  ['data that is named like a lease', 'a/694d8c1f2b3a4e05', 0n, false],
   ['a nested lock', 'a/b/2a', 0x2an, false],
   ['a permanent key', 'a/2a', 0n, false],
   ['a key with a TTL', `a/${UUID}`, leaseFor(`a/${UUID}`), false],
@@ -22,6 +22,16 @@ test.each([
 ])('isWaiter of %s', (_name, key, lease, expected) => {
   expect(isWaiter('a/', entry(key, lease))).toBe(expected);
 });
+
+test.each(['694d8c1f2b3a4e05', UUID.replaceAll('-', '')])(
+  'the holder %s remains a waiter if it overwrites its key, and data does not become one',
+  (id) => {
+    const overwritten = (key: string) =>
+      [0n, leaseFor(key)].map((lease) => isWaiter('a/', { ...entry(key, lease), version: 2 }));
+    expect(overwritten(`a/${id}`)).toEqual([true, true]);
+    expect(overwritten(`a/${UUID}`)).toEqual([false, false]);
+  },
+);
 
 test('a lease ID has the checksum that stored IDs have', () => {
   const checksum = createHash('sha256').update('5 key').digest().readUInt32BE(4);

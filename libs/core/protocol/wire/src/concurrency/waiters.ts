@@ -6,14 +6,14 @@ import { type ByteString, fromByteString, hexId, toByteString } from '@conclave/
 import { type KeyValue, RangeRequest, type RangeResponse } from '../generated/index.js';
 import { isKeyLease } from './key-lease.js';
 
-type LeasedKey = Pick<KeyValue, 'key' | 'lease'>;
+type LeasedKey = Pick<KeyValue, 'key' | 'lease' | 'version'>;
 
 /** The keys that a search examines if data is stored under the name of a lock. */
 export const SCANNED_KEYS_MAX = 10_000;
 export const TOO_MUCH_DATA_UNDER_LOCK = `conclave: more than ${SCANNED_KEYS_MAX} keys are stored under the name of the lock; choose another name`;
 
-/** Nearly all IDs that a server chooses have this length. */
-const LEASE_ID = /^[0-9a-f]{15,16}$/;
+/** Nearly all lease IDs that a server chooses, and the IDs of Conclave's HTTP clients. */
+const USUAL_ID = /^(?:[0-9a-f]{15,16}|[0-9a-f]{32})$/;
 
 /** Reports whether the key is named after its lease, as in etcd's recipes, or belongs to `/api/locks`. */
 export function isKnownWaiter(prefix: ByteString, id: ByteString, lease: bigint): boolean {
@@ -25,13 +25,14 @@ export function isKnownWaiter(prefix: ByteString, id: ByteString, lease: bigint)
  * `prefix` is `NAME/`, and both it and the key are as stored, with any namespace.
  *
  * Nested locks, permanent keys and keys with a TTL of the HTTP API are not waiters. Any other key may belong
- * to an unknown recipe. So may a permanent key that is named like a lease, if its holder has overwritten it.
- * That one never expires, so a caller that can should fail instead of waiting for it.
+ * to an unknown recipe. So may a key with a usual ID that was overwritten, because a holder can replace
+ * its key's lease. If it has none, it never expires, so a caller should fail instead of waiting for it.
  */
 export function isWaiter(prefix: ByteString, kv: LeasedKey): boolean {
   const id = toByteString(kv.key).slice(prefix.length);
   if (id === '' || id.includes('/')) return false;
-  if (kv.lease === 0n) return LEASE_ID.test(id);
+  if (kv.version > 1 && USUAL_ID.test(id)) return true;
+  if (kv.lease === 0n) return false;
   return isKnownWaiter(prefix, id, kv.lease) || !isKeyLease(kv);
 }
 

@@ -85,7 +85,7 @@ test('the number of holders comes from the transaction that joins the queue', ()
 
 test('lists a waiter that has lost its lease, because it blocks the queue forever, and omits data', () => {
   const bench = new SecuredBench();
-  for (const key of ['jobs/config', 'jobs/694d8c1f2b3a4e05'])
+  for (const key of ['jobs/config', 'jobs/694d8c1f2b3a4e05', 'jobs/694d8c1f2b3a4e05'])
     bench.ok('/etcdserverpb.KV/Put', { key: b(key) });
   grant(bench, 0xan, 'jobs/a');
   const { locks }: LocksResponse = bench.ok(LOCKS);
