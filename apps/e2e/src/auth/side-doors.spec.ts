@@ -30,7 +30,7 @@ const CALLERS = { stranger: ['stranger', {}], user: ['app', {}], page: ['root', 
 interface Route {
   readonly method: string;
   readonly path: string;
-  readonly body?: string;
+  readonly body?: string | undefined;
   /** The callers other than root that receive a successful response. */
   readonly serves: 'all' | 'users' | 'none';
 }
@@ -71,7 +71,7 @@ const ROUTES: readonly Route[] = [
   ...HTTP_ROUTES.map(([method, path, permission]): Route => ({
     method,
     path,
-    ...(bodyOf(path) && { body: bodyOf(path) }),
+    body: bodyOf(path),
     serves: permission === 'user' ? 'users' : 'none',
   })),
   { method: 'POST', path: '/v3beta/kv/range', body: FIELDS, serves: 'none' },

@@ -10,6 +10,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { jsonText } from '@conclave/base';
 import { CLIENT_PYTHON } from '../client-tools.js';
 import { buildGoProgram } from '../go-program.js';
 import { REPO_ROOT } from '../paths.js';
@@ -134,7 +135,8 @@ export class Driver {
   start(request: Request): Operation {
     if (this.#hasExited) throw new Error(`the driver of ${this.name} has exited: ${this.#log}`);
     const id = ++this.#lastId;
-    const send = (line: object): void => void this.#child.stdin.write(`${JSON.stringify(line)}\n`);
+    // Node.js takes U+2028 for the end of a line, and `jsonText` escapes it.
+    const send = (line: object): void => void this.#child.stdin.write(`${jsonText(line)}\n`);
     const name = `${this.name}: ${JSON.stringify(request)}`;
     const operation = new Operation(id, name, () => send({ id, op: 'cancel' }));
     this.#operations.set(id, operation);

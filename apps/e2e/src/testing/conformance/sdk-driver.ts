@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { jsonText } from '@conclave/base';
 import {
   Client,
   ClientError,
@@ -62,7 +63,7 @@ const client = new Client({
 });
 const locks = new Map<number, Lock>();
 
-const print = (line: object): void => void process.stdout.write(`${JSON.stringify(line)}\n`);
+const print = (line: object): void => void process.stdout.write(`${jsonText(line)}\n`);
 const aborted = async (signal: AbortSignal): Promise<unknown> =>
   signal.aborted || once(signal, 'abort');
 const valuesOf = (entries: Iterable<Entry>): object =>
