@@ -255,3 +255,27 @@ test('a small index packs only its long keys', () => {
   expect(heapBytesOf(256)).toBeGreaterThan(100 * 256);
   expect(heapBytesOf(257)).toBeLessThan(100 * 256);
 });
+
+test.each([
+  { kind: 'packed', residentMin: 0, key: 'k'.repeat(200) },
+  { kind: 'resident', residentMin: 50, key: 'k'.repeat(200) },
+])('the bound on record sizes covers the tombstone of a $kind key', ({ residentMin, key }) => {
+  const index = new KeyIndex(residentMin);
+  const base = { sub: 0, lease: 0n, crc: 0 };
+  const put = (name: string, main: number, size: number): boolean =>
+    index.add(name, { ...base, main, create: main, version: 1, tombstone: false, size });
+  put(key, 2, 220);
+  index.delete(key, () => ({
+    ...base,
+    main: 3,
+    create: 0,
+    version: 0,
+    tombstone: true,
+    size: 210,
+  }));
+  put('a', 4, 10);
+  expect({ withTombstone: index.recordBytesMax(3), after: index.recordBytesMax(4) }).toEqual({
+    withTombstone: 256,
+    after: 16,
+  });
+});

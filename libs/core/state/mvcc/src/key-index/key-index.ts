@@ -349,6 +349,7 @@ export class KeyIndex {
         tombstone = tombstoneFor(slot);
         assert(this.#addToResident(slot, tombstone), 'a tombstone follows a live version');
       }
+      this.#count(tombstone);
       deleted++;
       main = tombstone.main;
       if (this.observer === null) continue;
@@ -356,8 +357,6 @@ export class KeyIndex {
       this.observer.added(history.key, tombstone, history);
     }
     if (deleted > 0) leaf.adjust(-deleted, main);
-    this.#versions += deleted;
-    this.#changes += deleted;
   }
 
   /** Appends a version to a key that is in the index. */
