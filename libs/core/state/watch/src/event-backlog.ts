@@ -5,6 +5,9 @@
  * The store has every event, so a watcher that gets no memory loses nothing: it reads history later. Above
  * half of the allowance, that applies to the streams whose clients are behind. Above all of it, it applies
  * to large events too. Only while a watcher waits for one are stalled streams ended.
+ *
+ * Small batches alone can keep the backlog full. One large revision at a time may therefore exceed the
+ * allowance: the overdraft. Its clients either read it or are evicted, so every wait ends.
  */
 import { STALLED_READER } from '@conclave/memory';
 import type { EncodedEvent } from './encoded-event.js';
@@ -32,6 +35,8 @@ export class EventBacklog {
   bytes = 0;
   /** The ledger sets it. */
   bytesMax = Infinity;
+  /** The unread events of the revision that was admitted although the backlog was full. */
+  readonly #overdraft = new Set<EncodedEvent>();
   #resume: (() => void) | null = null;
   /** What each client had taken when the current period of waiting began. */
   #taken: Map<BacklogHolder, number> | null = null;
@@ -46,9 +51,14 @@ export class EventBacklog {
     return this.bytes > this.bytesMax;
   }
 
+  /** True if a large revision fits, either into the allowance or as the overdraft. */
+  get hasRoom(): boolean {
+    return !this.isFull || this.#overdraft.size === 0;
+  }
+
   allow(bytes: number): void {
     this.bytesMax = bytes;
-    this.#resumeUnlessFull();
+    this.#resumeIfRoom();
   }
 
   /** Returns how many of the events, in whole revisions, a stream whose client keeps up may take. */
@@ -77,6 +87,11 @@ export class EventBacklog {
     return heldBytes;
   }
 
+  /** Call after sending a revision that `admitted` refused. */
+  overdraw(events: readonly EncodedEvent[]): void {
+    for (const event of events) if (event.holders > 0) this.#overdraft.add(event);
+  }
+
   release(events: readonly QueuedEvent[]): void {
     for (const event of events) {
       if (event instanceof EventBlock) continue;
@@ -84,21 +99,27 @@ export class EventBacklog {
       if (--event.holders > 0) continue;
       this.bytes -= event.heldBytes;
       event.heldBytes = 0;
+      if (this.#overdraft.size > 0) this.#overdraft.delete(event);
     }
-    this.#resumeUnlessFull();
+    this.#resumeIfRoom();
   }
 
-  /** Calls `resume` once the backlog is no longer full. It replaces an earlier one. */
+  /** Calls `resume` once the backlog has room. It replaces an earlier one. */
   wait(resume: () => void): void {
     this.#resume = resume;
   }
 
   /** Ends the streams that have stalled for a whole period of waiting, the largest first. */
-  tick(nowMs: number, streams: Iterable<{ readonly outbox: BacklogHolder }>): void {
+  tick(
+    nowMs: number,
+    streams: Iterable<{ readonly outbox: BacklogHolder }>,
+    hasWaiters: boolean,
+  ): void {
     this.#waitedMs += Math.min(nowMs - this.#tickMs, TICK_MS_MAX);
     this.#tickMs = nowMs;
+    if (!hasWaiters) this.#taken = null;
     const before = this.#taken;
-    if (this.#resume === null || (before !== null && this.#waitedMs < STALLED_READER.ms)) return;
+    if (!hasWaiters || (before !== null && this.#waitedMs < STALLED_READER.ms)) return;
     const waiting = [...streams].map(({ outbox }) => outbox).filter((one) => one.awaitsClient);
     this.#taken = new Map(waiting.map((one) => [one, one.takenBytes]));
     this.#waitedMs = 0;
@@ -110,11 +131,10 @@ export class EventBacklog {
     }
   }
 
-  #resumeUnlessFull(): void {
+  #resumeIfRoom(): void {
     const resume = this.#resume;
-    if (resume === null || this.isFull) return;
+    if (resume === null || !this.hasRoom) return;
     this.#resume = null;
-    this.#taken = null;
     resume();
   }
 }

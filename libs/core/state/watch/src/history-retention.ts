@@ -3,7 +3,8 @@
  *
  * A synced watcher falls back to history if a revision is large, or if its outbox is full. etcd
  * holds such events in memory. Here they stay in the store instead: physical compaction waits until
- * they have been sent. A client that stops reading, or reads too slowly, loses that protection.
+ * they have been sent. A client that stops reading, or reads too slowly, loses that protection. So
+ * does a watcher that waits too long for the memory that such clients hold.
  */
 import type { Revision } from '@conclave/base';
 import type { MvccStore } from '@conclave/mvcc';
@@ -67,8 +68,8 @@ export class HistoryRetention {
     this.#retain(Infinity);
   }
 
-  /** Releases the history that has been sent, and that of slow clients. */
-  tick(nowMs: number): void {
+  /** Releases the history that has been sent, and that of slow clients. `starved` wait for memory. */
+  tick(nowMs: number, starved: ReadonlySet<HistoryReader>): void {
     const elapsedMs = Math.min(nowMs - (this.#tickMs ?? nowMs), TICK_MS_MAX);
     this.#tickMs = nowMs;
     let floor = Infinity;
@@ -77,7 +78,8 @@ export class HistoryRetention {
       const isStalled = awaitsClient && takenBytes === hold.takenBytes;
       hold.takenBytes = takenBytes;
       hold.stalledMs = isStalled ? hold.stalledMs + elapsedMs : 0;
-      if (awaitsClient && reader.next <= this.#store.compactRevision) hold.delayMs += elapsedMs;
+      const isWaiting = awaitsClient || starved.has(reader);
+      if (isWaiting && reader.next <= this.#store.compactRevision) hold.delayMs += elapsedMs;
       if (hold.stalledMs > STALLED_MS || hold.delayMs > COMPACTION_DELAY_MS) {
         this.#holds.delete(reader);
       } else floor = Math.min(floor, reader.next - 1);

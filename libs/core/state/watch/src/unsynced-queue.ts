@@ -18,7 +18,7 @@ const BUCKET_REVISIONS_MIN = 1_000;
 /** A larger factor repeats fewer reads, but makes a watcher wait for others that are further behind. */
 const BUCKET_GROWTH = 4;
 /** Maximum watchers per read. Bounds the work in one event-loop iteration. */
-const GROUP_MAX = 4_096;
+export const GROUP_MAX = 4_096;
 
 /** The position of a change in history. */
 interface Position {

@@ -11,7 +11,7 @@ import { EncodedEvent } from './encoded-event.js';
 import { type EventBacklog, SMALL_BATCH_BYTES } from './event-backlog.js';
 import { type BlockCache, BlockEncoder, type QueuedEvent } from './event-block.js';
 import type { HistoryRetention } from './history-retention.js';
-import { type ReadGroup, UnsyncedQueue } from './unsynced-queue.js';
+import { GROUP_MAX, type ReadGroup, UnsyncedQueue } from './unsynced-queue.js';
 import { WatcherIndex } from './watcher-index.js';
 import { type Watcher, type WatcherState, toKeyRange } from './watcher.js';
 
@@ -80,7 +80,10 @@ export class UnsyncedWatchers {
   readonly #scheduler: Scheduler;
   readonly #host: UnsyncedWatchersHost;
   readonly #queue = new UnsyncedQueue();
-  /** The watchers whose next revision is too large for the full backlog, oldest first. */
+  /**
+   * The watchers whose next revision is too large for the full backlog, oldest first. They remain here
+   * during their read, so that one that is refused again does not lose its position.
+   */
   readonly #starved = new Set<Watcher>();
   /** Null while no read is in flight. */
   #group: WatcherIndex | null = null;
@@ -127,6 +130,7 @@ export class UnsyncedWatchers {
       'only an unsynced watcher reads history',
     );
     assert(watcher.bucket === null, 'a watcher is in at most one bucket');
+    this.#starved.delete(watcher);
     if (watcher.stream.outbox.full) {
       watcher.stream.parked.add(watcher);
       return;
@@ -164,6 +168,10 @@ export class UnsyncedWatchers {
     return this.#group !== null;
   }
 
+  get starved(): ReadonlySet<Watcher> {
+    return this.#starved;
+  }
+
   /** True while reads are in progress that have not gained on the writes quickly enough. */
   get isUrgent(): boolean {
     return this.#urgentReadsLeft > 0 && (this.#scheduled || this.#group !== null);
@@ -187,32 +195,34 @@ export class UnsyncedWatchers {
     if (this.#scheduled || this.#group !== null) return;
     const { backlog } = this.#host;
     const isStarved = this.#starved.size > 0;
-    if (isStarved && backlog.isFull) backlog.wait(() => this.#schedule());
-    if (this.#queue.bucketCount === 0 && (!isStarved || backlog.isFull)) return;
+    if (isStarved && !backlog.hasRoom) backlog.wait(() => this.#schedule());
+    if (this.#queue.bucketCount === 0 && (!isStarved || !backlog.hasRoom)) return;
     this.#scheduled = true;
     this.#scheduledAt = this.#host.published;
     const read = (): void => {
-      if (!backlog.isFull) this.#wakeStarved();
       this.#scheduled = false;
-      const group = this.#group === null ? this.#queue.take(this.#rows) : null;
+      if (this.#group !== null) return;
+      const starved = backlog.hasRoom ? this.#oldestStarved() : null;
+      const group = starved ?? this.#queue.take(this.#rows);
       if (group === null) this.#schedule();
-      else this.#read(group);
+      else this.#read(group, starved === null);
     };
     if (this.#urgentReadsLeft > 0) this.#scheduler.yieldTo(read);
     else yieldToBackground(this.#scheduler, read);
   }
 
-  /** Wakes the watchers of one revision, because the next read may fill the backlog again. */
-  #wakeStarved(): void {
-    const [oldest] = this.#starved;
+  /** Returns the watchers of only one revision, because their read may fill the backlog again. */
+  #oldestStarved(): ReadGroup | null {
+    const members: Watcher[] = [];
     for (const watcher of this.#starved) {
-      if (watcher.next !== oldest?.next) continue;
-      this.#starved.delete(watcher);
-      this.add(watcher);
+      if (watcher.next !== (members[0] ?? watcher).next) continue;
+      if (watcher.outbox.full) this.add(watcher);
+      else if (members.push(watcher) === GROUP_MAX) break;
     }
+    return members[0] === undefined ? null : { members, lo: members[0].next, sub: 0 };
   }
 
-  #read({ members, lo, sub }: ReadGroup): void {
+  #read({ members, lo, sub }: ReadGroup, isFromQueue: boolean): void {
     const group = new WatcherIndex();
     for (const watcher of members) group.add(watcher);
     const prevKv = members.some((watcher) => watcher.prevKv);
@@ -232,7 +242,7 @@ export class UnsyncedWatchers {
       if (epoch !== this.#epoch) return;
       if (result.ok) this.#deliver(result, lo, revision, prevKv);
       else this.#compacted(result.compactRevision);
-      this.#queue.rotate();
+      if (isFromQueue) this.#queue.rotate();
       this.#schedule();
     });
   }
@@ -266,13 +276,19 @@ export class UnsyncedWatchers {
     if (watcher.state !== 'unsynced') return;
     if (events === null || watcher.partial !== null)
       return this.#advance(watcher, events, reached, advancing);
-    const count = this.#host.backlog.admitted(events, watcher.prevKv);
+    const { backlog } = this.#host;
+    const count = backlog.admitted(events, watcher.prevKv);
     const refused = events[count]?.revision;
     if (refused === undefined) return this.#advance(watcher, events, reached, advancing);
     if (count > 0) return this.#advance(watcher, events.slice(0, count), refused, advancing);
     watcher.next = refused;
     // A stream whose own client is behind has no claim on the memory of others.
     if (watcher.outbox.full) return this.add(watcher);
+    if (backlog.hasRoom && (this.#starved.size === 0 || this.#starved.has(watcher))) {
+      const overdraft = events.filter(({ revision }) => revision === refused);
+      this.#advance(watcher, overdraft, events[overdraft.length]?.revision ?? reached, advancing);
+      return backlog.overdraw(overdraft);
+    }
     this.#host.retention.add(watcher);
     this.#starved.add(watcher);
   }
@@ -301,6 +317,7 @@ export class UnsyncedWatchers {
     reached: Revision,
     advancing: number,
   ): void {
+    this.#starved.delete(watcher);
     let events = read;
     const held = reached > watcher.next ? (watcher.partial?.blocks ?? []) : [];
     if (held.length > 0) events = [...held, ...(events ?? [])];

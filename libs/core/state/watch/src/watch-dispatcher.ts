@@ -36,7 +36,7 @@ import type { Watcher } from './watcher.js';
  * watchers read history until they catch up (unsynced-watchers.ts).
  *
  * A watcher never loses an event. If its stream's outbox is full, it becomes unsynced at the first
- * revision that was not queued. A compaction cancels it only if its client has stopped reading
+ * revision that was not queued. A compaction cancels it only if it is held up by slow clients
  * (history-retention.ts). `pacer` slows the writers so that other outboxes do not fill.
  *
  * Invariants: revisions are published consecutively, except across a gap, up to `#published`. Every
@@ -252,8 +252,9 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
 
   tick(nowMs: number): void {
     this.#nowMs = nowMs;
-    this.retention.tick(nowMs);
-    this.backlog.tick(nowMs, this.#streams);
+    const { starved } = this.#unsynced;
+    this.retention.tick(nowMs, starved);
+    this.backlog.tick(nowMs, this.#streams, starved.size > 0);
     this.#compactionProgress.resume();
     if (this.retention.isEmpty) this.blocks.clear();
     for (const stream of this.#notifying) {
