@@ -36,50 +36,46 @@ class Workload {
   readonly counts: number[] = [];
   /** The sum of the transfers that were reported as applied. */
   moved = 0;
-  /** The jobs that have not succeeded since the last fault. */
-  readonly #idle = new Set<string>();
-  readonly #jobs = new Map<string, Promise<void>>();
+  readonly #rounds = { transfer: 0, lock: 0, increment: 0 };
+  readonly #loops: Promise<void>[] = [];
   #isOver = false;
 
   constructor() {
-    for (const [i, driver] of drivers.entries()) {
-      this.#repeat(`${driver.name} transfer`, () => this.#transfer(driver, i + 1));
-      this.#repeat(`${driver.name} lock`, () => this.#hold(driver));
-      this.#repeat(`${driver.name} increment`, async () => {
-        this.counts.push(await driver.call({ op: 'increment', key: 'app/count' }));
-        return true;
-      });
-    }
+    this.#repeat('transfer', (driver, i) => this.#transfer(driver, i + 1));
+    this.#repeat('lock', (driver) => this.#hold(driver));
+    this.#repeat('increment', async (driver) => {
+      this.counts.push(await driver.call({ op: 'increment', key: 'app/count' }));
+    });
   }
 
+  /** Waits for a whole round of each job that has begun after this call. */
   async everyJobSucceeds(): Promise<void> {
-    for (const name of this.#jobs.keys()) this.#idle.add(name);
-    const done = until('every job succeeds', () => this.#idle.size === 0, PROGRESS_MS);
-    await Promise.race([
-      ...this.#jobs.values(),
-      done.catch(() => expect([...this.#idle]).toEqual([])),
-    ]);
+    const before = Object.values(this.#rounds);
+    const isDone = (): boolean =>
+      Object.values(this.#rounds).every((count, i) => count > before[i]! + 1);
+    await Promise.race([...this.#loops, until('every job succeeds', isDone, PROGRESS_MS)]);
   }
 
   async stop(): Promise<void> {
     this.#isOver = true;
-    await Promise.all(this.#jobs.values());
+    await Promise.all(this.#loops);
   }
 
-  #repeat(name: string, job: () => Promise<boolean>): void {
+  /** The clients compete in rounds. In an endless race, the slowest would never win. */
+  #repeat(
+    name: 'transfer' | 'lock' | 'increment',
+    job: (driver: Driver, i: number) => Promise<void>,
+  ): void {
     const loop = async (): Promise<void> => {
-      while (!this.#isOver) {
-        const wasIdle = this.#idle.has(name);
-        if ((await job()) && wasIdle) this.#idle.delete(name);
-      }
+      for (; !this.#isOver; this.#rounds[name]++) await Promise.all(drivers.map(job));
     };
     const running = loop();
     // The next wait reports the failure.
     running.catch(() => undefined);
-    this.#jobs.set(name, running);
+    this.#loops.push(running);
   }
 
-  async #transfer(driver: Driver, amount: number): Promise<boolean> {
+  async #transfer(driver: Driver, amount: number): Promise<void> {
     const [from, to] = ACCOUNTS;
     const [a, b] = await Promise.all([driver.get(from), driver.get(to)]);
     const isApplied = await driver.call<boolean>({
@@ -91,10 +87,10 @@ class Workload {
       put: { [from]: String(Number(a.value) - amount), [to]: String(Number(b.value) + amount) },
     });
     if (isApplied) this.moved += amount;
-    return isApplied;
+    else await this.#transfer(driver, amount);
   }
 
-  async #hold(driver: Driver): Promise<boolean> {
+  async #hold(driver: Driver): Promise<void> {
     const lock = driver.start({ op: 'lock', name: 'app/lock', ttl: TTL });
     const token = await lock.held();
     const previous = Number((await driver.get('app/token')).value);
@@ -103,7 +99,6 @@ class Workload {
     await driver.call({ op: 'put', key: 'app/token', value: String(token), lock: lock.id });
     this.tokens.push(token);
     await lock.cancel();
-    return true;
   }
 }
 
