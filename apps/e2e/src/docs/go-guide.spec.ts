@@ -133,6 +133,14 @@ requiring(
     expect(outputs.sort()).toEqual(programs.map((_, i) => `count ${i + 1}\n`));
   });
 
+  test('an update leaves a key with a TTL alone', async () => {
+    await fetch(`${url}/api/keys/app/counter?ttl=600`, { method: 'PUT', body: '1' });
+    const program = start('Read and write keys', 1);
+    expect(await program.ended).toMatchObject({ code: 1 });
+    expect(program.output).toContain('has a TTL');
+    expect(await read('keys/app/counter')).toBe('1');
+  });
+
   test('each holder of a lock has a higher token', async () => {
     const token = async (): Promise<number> => Number((await outputOf(start('Locks'))).slice(6));
     expect(await token()).toBeLessThan(await token());

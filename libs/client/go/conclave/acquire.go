@@ -44,6 +44,7 @@ func (c *Client) newAcquisition(name, value string, ttl time.Duration, options [
 		host, _ := os.Hostname()
 		value = fmt.Sprint(host, ":", os.Getpid())
 	}
+	// The servers recognize an overwritten key as a lock's only by an ID of 32 lowercase hex digits.
 	a := &acquisition{client: c, name: name, value: value, ttl: ttl,
 		route: fmt.Sprintf("%s&id=%x", lockRoute(name), randomBytes(16))}
 	for _, option := range options {
@@ -89,10 +90,8 @@ func (a *acquisition) repeat(ctx context.Context, waits bool) Response {
 			r.route += fmt.Sprintf("&wait=%d", r.wait/time.Second)
 		}
 		response := a.client.send(ctx, r)
-		expiry, hasTTL := response.expiry()
+		expiry, _ := response.expiry()
 		switch {
-		case response.OK() && !hasTTL:
-			return response.unusable("the header Conclave-TTL")
 		case response.OK() && time.Now().Before(expiry):
 			return response
 		case response.OK() || response.Code == "lock-lost": // The next request takes a new place.

@@ -52,6 +52,33 @@ func (r Response) Err() error {
 
 func (r Response) isTemporary() bool { return r.err != nil && r.err.temporary }
 
+// missingPart names what a 2xx response lacks to be the API's, or is empty. A proxy's own page, such
+// as a login form, often has the status 200, and may have an ETag.
+func (r request) missingPart(response Response) string {
+	resource, _, _ := strings.Cut(strings.Replace(r.route, "?", "/", 1), "/")
+	isRead := r.method == "GET" || r.method == "HEAD" || r.isJSONAPI
+	switch status := response.Status; {
+	case isRead && status != http.StatusOK:
+		return "the status 200"
+	case !isRead && status != http.StatusNoContent && (status != http.StatusCreated || r.method != "PUT"):
+		return "the status 204"
+	case r.method == "DELETE":
+	case resource == "renew" || resource == "locks" && !isRead:
+		if _, hasTTL := response.expiry(); !hasTTL {
+			return "the header Conclave-TTL"
+		}
+	case resource == "list":
+		if response.header.Get("Conclave-Event-Id") == "" {
+			return "the header Conclave-Event-Id"
+		}
+	case resource == "keys" || resource == "locks" || resource == "txn":
+		if _, err := revisionOf(response.ETag); err != nil {
+			return "a revision in the header ETag"
+		}
+	}
+	return ""
+}
+
 // unusable returns the failure for a response that lacks something that Conclave always sends.
 func (r Response) unusable(missing string) Response {
 	message := "the response lacks " + missing + "; check the URL, and any proxy in between"
@@ -146,6 +173,8 @@ func (c *Client) exchange(ctx context.Context, e *endpoint, transport *http.Tran
 		response.err = c.rejection(e, outgoing, incoming, body)
 		response.Code = response.err.Code
 		response.err.temporary = response.err.temporary || c.awaitsLogin(response.Status, login)
+	} else if missing := r.missingPart(response); missing != "" {
+		return response.unusable(missing)
 	}
 	switch response.Code {
 	case "key-not-found", "precondition-failed", "lock-held":
@@ -158,6 +187,9 @@ func (c *Client) exchange(ctx context.Context, e *endpoint, transport *http.Tran
 
 func newHTTPRequest(ctx context.Context, e *endpoint, r request, login string) (*http.Request, error) {
 	target := e.url + "/api/" + routeEscaper.Replace(r.route)
+	if r.isJSONAPI {
+		target = e.url + "/v3/" + r.route
+	}
 	outgoing, err := http.NewRequestWithContext(ctx, r.method, target, strings.NewReader(r.body))
 	if err != nil {
 		return nil, err
@@ -169,7 +201,7 @@ func newHTTPRequest(ctx context.Context, e *endpoint, r request, login string) (
 		outgoing.SetBasicAuth(e.user.Username(), password)
 	}
 	// With this header, which is not sent, Go repeats a request if its idle connection was closed.
-	if r.isRenewal || r.headers["Write-Id"] != "" || strings.HasPrefix(r.route, "locks") {
+	if r.isRenewal || r.isJSONAPI || r.headers["Write-Id"] != "" || strings.HasPrefix(r.route, "locks") {
 		outgoing.Header["Idempotency-Key"] = nil
 	}
 	for name, value := range r.headers {

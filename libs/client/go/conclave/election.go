@@ -42,8 +42,6 @@ func leaderOf(response Response) (value string, exists bool, err error) {
 		return "", false, nil
 	} else if !response.OK() {
 		return "", false, response.Err()
-	} else if _, err := revisionOf(response.ETag); err != nil {
-		return "", false, response.unusable("a revision in the header ETag").Err()
 	}
 	return response.Body, true, nil
 }
@@ -58,7 +56,7 @@ func (c *Client) FollowLeader(ctx context.Context, name string, changed func(val
 		response := c.send(ctx, r)
 		if ctx.Err() != nil {
 			return contextError(ctx)
-		} else if response.Status == 304 {
+		} else if response.Status == 304 && r.headers != nil {
 			continue
 		}
 		value, exists, err := leaderOf(response)

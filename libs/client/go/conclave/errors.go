@@ -13,6 +13,8 @@ import (
 var (
 	// ErrConditionFailed means that a write was not applied, because a key has changed.
 	ErrConditionFailed = errors.New("conclave: a condition has failed")
+	// ErrKeyHasTTL means that [Client.Update] has changed nothing, because the key would no longer expire.
+	ErrKeyHasTTL = errors.New("conclave: the key has a TTL or a lease; use Write with ttl and If-Match")
 	// ErrLocked means that a server has reported another holder at the end of a limited wait.
 	ErrLocked = errors.New("conclave: another client holds the lock")
 	// ErrConclaveLockLost means that a lock is no longer held. A write under it was not applied.

@@ -68,6 +68,11 @@ func (c *Client) FollowContext(ctx context.Context, prefix string, changed func(
 	}, OnStale(onStale))
 }
 
+// FollowWithStaleness is [Client.FollowContext] without a context. [Client.Close] ends it.
+func (c *Client) FollowWithStaleness(prefix string, changed func(map[string]string), onStale func(bool)) error {
+	return c.FollowContext(context.Background(), prefix, changed, onStale)
+}
+
 type update struct {
 	state   *State // Nil until the first state is complete.
 	isStale bool

@@ -66,6 +66,18 @@ func TestFollowerResumesAndShowsOnlyCompleteStates(t *testing.T) {
 	expect(t, s.header("Last-Event-ID"), []string{"", "1", "1", "3"})
 }
 
+func TestFollowWithStalenessReportsMapsAndOutages(t *testing.T) {
+	ctx, cancel := start(t)
+	end := make(chan struct{})
+	afterStale := func(w http.ResponseWriter, r *http.Request) { <-ctx.Done(); denied(w, r) }
+	s := serve(t, streaming(end, putEvent("a", 1), syncEvent(1)), afterStale)
+	var seen []any
+	expectError(t, connect(t, s.URL).FollowWithStaleness("",
+		func(entries map[string]string) { seen = append(seen, entries); close(end) },
+		func(isStale bool) { seen = append(seen, isStale); cancel() }), ErrPermissionDenied)
+	expect(t, seen, "[map[a:1] true]")
+}
+
 func TestSlowFollowerSkipsToTheNewestState(t *testing.T) {
 	ctx, cancel := start(t)
 	var changes strings.Builder

@@ -28,8 +28,6 @@ func (c *Client) Get(ctx context.Context, key string) (value, etag string, err e
 		return "", "", nil
 	} else if !response.OK() {
 		return "", "", response.Err()
-	} else if _, err := revisionOf(response.ETag); err != nil {
-		return "", "", response.unusable("a revision in the header ETag").Err()
 	}
 	return response.Body, response.ETag, nil
 }
@@ -66,15 +64,19 @@ func deleteKey(ctx context.Context, w writer, key string) (existed bool, err err
 	return response.OK(), response.Err()
 }
 
-// Update replaces the value of a key with the result of change, like [Client.Put], and returns the
-// new value. If another client writes the key in between, it calls change again, until the client's
-// timeout ends with [ErrConditionFailed]. If change returns an error, Update writes nothing and
-// returns that error.
+// Update replaces the value of a key with the result of change, and returns the new value. If another
+// client writes the key in between, it calls change again, until the client's timeout ends with
+// [ErrConditionFailed]. If change returns an error, Update writes nothing and returns that error.
+//
+// If the key has a TTL or a lease, which the write would remove, Update returns [ErrKeyHasTTL].
 func (c *Client) Update(ctx context.Context, key string, change func(value string, exists bool) (string, error)) (string, error) {
 	// Conflicts are resolved in milliseconds, and a long delay would starve the caller.
 	delays := backoff{limit: 2 * time.Millisecond, limitMax: 100 * time.Millisecond}
 	for start := time.Now(); ; delays.sleep(ctx) {
 		value, etag, err := c.Get(ctx, key)
+		if etag != "" {
+			err = c.requirePermanent(ctx, key)
+		}
 		if err != nil {
 			return "", err
 		}
@@ -87,6 +89,28 @@ func (c *Client) Update(ctx context.Context, key string, change func(value strin
 			return "", err
 		}
 	}
+}
+
+// requirePermanent uses etcd's JSON API, because the plain one reports a lease only by renewing it.
+// The lease cannot change without the ETag, so the result holds for a write with an earlier ETag.
+func (c *Client) requirePermanent(ctx context.Context, key string) error {
+	ctx, end := c.begin(ctx)
+	defer end()
+	body, _ := json.Marshal(object{"key": []byte(key), "keys_only": true})
+	response := c.send(ctx, request{method: "POST", route: "kv/range", body: string(body), isJSONAPI: true})
+	if !response.OK() {
+		return response.Err()
+	}
+	var result struct {
+		Header struct{ Revision string }
+		Kvs    []struct{ Lease string }
+	}
+	if json.Unmarshal([]byte(response.Body), &result) != nil || result.Header.Revision == "" {
+		return response.unusable("the result of /v3/kv/range").Err()
+	} else if len(result.Kvs) > 0 && result.Kvs[0].Lease != "" {
+		return fmt.Errorf("cannot update %q: %w", key, ErrKeyHasTTL)
+	}
+	return nil
 }
 
 // An Entry is a key or a folder of a list.

@@ -43,7 +43,8 @@ func TestETagOfAMissingKeyIsACondition(t *testing.T) {
 
 func TestUpdateRepeatsOnlyAfterAConflict(t *testing.T) {
 	ctx, _ := start(t)
-	s := serve(t, missing, clusterTime, conflict, found("", `"3"`), done, found("x", `"4"`), denied, found("x", `"4"`))
+	s := serve(t, missing, clusterTime, conflict, found("", `"3"`), permanent, done,
+		found("x", `"4"`), permanent, denied, found("x", `"4"`), permanent)
 	client := connect(t, s.URL)
 	var seen []bool
 	change := func(value string, exists bool) (string, error) {
@@ -58,7 +59,20 @@ func TestUpdateRepeatsOnlyAfterAConflict(t *testing.T) {
 	expect(t, seen, "[false true true]")
 	_, err = client.Update(ctx, "a", func(string, bool) (string, error) { return "", io.EOF })
 	expectError(t, err, io.EOF)
-	expect(t, s.methods(), "GET DELETE PUT GET PUT GET PUT GET")
+	expect(t, s.methods(), "GET DELETE PUT GET POST PUT GET POST PUT GET POST")
+}
+
+func TestUpdateChangesNothingUnlessTheKeyIsPermanent(t *testing.T) {
+	ctx, _ := start(t)
+	leased := respond(200, `{"header":{"revision":"4"},"kvs":[{"key":"YQ==","lease":"5"}]}`)
+	s := serve(t, empty, leased, empty, respond(200, "{}"))
+	client := connect(t, s.URL)
+	_, err := client.Update(ctx, "a", nil)
+	expectError(t, err, ErrKeyHasTTL)
+	_, err = client.Update(ctx, "a", nil)
+	expect(t, details(t, err).Status, 200)
+	expect(t, s.each(func(r received) string { return r.URL.Path }), "[/api/keys /v3/kv/range /api/keys /v3/kv/range]")
+	expect(t, s.bodies()[1], `{"key":"YQ==","keys_only":true}`)
 }
 
 func TestUpdateGivesUpAfterTheTimeout(t *testing.T) {
@@ -73,9 +87,9 @@ func TestUpdateGivesUpAfterTheTimeout(t *testing.T) {
 
 func TestListRestartsAfterACompaction(t *testing.T) {
 	ctx, _ := start(t)
-	s := serve(t, respond(200, `{"keys":[{"key":"old"}],"next":"1"}`), reject(410, "page-expired"),
-		respond(200, `{"keys":[{"key":"b","valueBase64":"eA==","revision":3}],"folders":[{"key":"a/"}],"next":"2"}`),
-		respond(200, `{"keys":[]}`))
+	s := serve(t, page(`{"keys":[{"key":"old"}],"next":"1"}`), reject(410, "page-expired"),
+		page(`{"keys":[{"key":"b","valueBase64":"eA==","revision":3}],"folders":[{"key":"a/"}],"next":"2"}`),
+		page(`{"keys":[]}`))
 	entries, err := connect(t, s.URL).ListKeys(ctx, "", "/")
 	expectError(t, err, nil)
 	expect(t, entries, []Entry{{"a/", "", 0}, {"b", "x", 3}})

@@ -27,6 +27,9 @@ type ConclaveLock struct {
 	end    func()          // Ends held, and the context of the work.
 }
 
+// QueueToken returns the same number as Token.
+func (l *ConclaveLock) QueueToken() int64 { return l.Token }
+
 // RunLocked waits for a lock, holds it while work runs, releases it, and returns the error of work.
 // Waiters are served in order, and a lock is not reentrant. If the process dies, the lock passes on
 // after ttl, which must be whole seconds.
@@ -123,8 +126,6 @@ func (l *ConclaveLock) renew(route string, ttl time.Duration) {
 			l.expiry.Store(&expiry)
 			timer.Reset(l.remaining())
 			continue
-		} else if response.OK() {
-			response = response.unusable("the header Conclave-TTL")
 		}
 		l.client.log().Warn("conclave: cannot renew the lock", "name", l.Key, "error", response.err)
 		sleep(l.held, ttl/10)

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -34,12 +35,14 @@ func TestFreeLockTakesTwoRequestsAndNamesItsHolder(t *testing.T) {
 	expectError(t, client.RunLocked(ctx, "a b", longTTL, func(ctx context.Context, lock *ConclaveLock) error {
 		expect(t, lock.Key, "a b")
 		expect(t, lock.Token, 7)
+		expect(t, lock.QueueToken(), 7)
 		return ctx.Err()
 	}), nil)
 	expectError(t, client.Campaign(ctx, "a b", "me", longTTL, func(context.Context, *ConclaveLock) error { return io.EOF }), io.EOF)
 	expectText(t, client.RunLocked(ctx, "a", 30, nil), "whole seconds")
 	host, _ := os.Hostname()
 	expect(t, s.methods(), "PUT DELETE PUT DELETE")
+	expect(t, regexp.MustCompile(`^[0-9a-f]{32}$`).MatchString(s.parameter("id")[0]), true)
 	expect(t, s.bodies(), []string{fmt.Sprint(host, ":", os.Getpid()), "", "me", ""})
 	expect(t, len(slices.Compact(s.parameter("id"))), 2)
 }
@@ -150,7 +153,7 @@ func TestLossIsVisibleBeforeAnyTimerRuns(t *testing.T) {
 
 func TestOnlyLockLostEndsTheRenewals(t *testing.T) {
 	ctx, _ := start(t)
-	s := serve(t, grant("16"), denied, done, lockLost, done)
+	s := serve(t, grant("16"), denied, respond(204, ""), lockLost, done)
 	expectError(t, connect(t, s.URL).RunLocked(ctx, "a", 24*time.Second, untilLost), ErrConclaveLockLost)
 	s.expectRelease(t, "PUT POST POST POST")
 	expect(t, slices.Compact(s.parameter("token")), []string{"", "7"})

@@ -125,9 +125,7 @@ func (r *registration) put(ctx context.Context, conditions Headers) (response Re
 			break
 		}
 	}
-	if response.OK() && response.ETag == "" {
-		return response.unusable("the header ETag")
-	} else if response.OK() {
+	if response.OK() {
 		r.written, r.renewing = response.ETag, response.ETag
 	}
 	return response

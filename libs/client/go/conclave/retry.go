@@ -27,6 +27,7 @@ type request struct {
 	wait       time.Duration // The time for which the server may delay its response.
 	persistent bool          // Only the context limits the retries, and not the client's timeout.
 	isRenewal  bool
+	isJSONAPI  bool // The request is a read, and its route follows "/v3/".
 	// stream consumes the body of a successful response, and returns why it has ended.
 	stream func(body io.Reader) error
 }

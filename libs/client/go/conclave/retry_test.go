@@ -64,6 +64,29 @@ func TestResponseOfAnotherProgramIsNeverAResult(t *testing.T) {
 	}
 }
 
+func TestSuccessNeedsTheStatusAndTheHeadersOfTheAPI(t *testing.T) {
+	ctx, _ := start(t)
+	for _, status := range []int{200, 201, 202, 204} {
+		foreign := respond(status, "", "ETag", `"5f3-264"`)
+		client := connect(t, serve(t, grant("600"), clusterTime, foreign).URL)
+		expectError(t, client.RunLocked(ctx, "a", longTTL, func(ctx context.Context, lock *ConclaveLock) error {
+			errs := []error{client.Put(ctx, "a", ""), client.PutIf(ctx, "a", "", ""), client.Commit(ctx, Txn{}),
+				lock.Put(ctx, "a", ""), client.Write(ctx, "PUT", "keys/a?ttl=5", "", nil).Err(),
+				client.Send(ctx, "POST", "renew/a", "", nil).Err(), client.Send(ctx, "PUT", "locks/a", "", nil).Err(),
+				client.Send(ctx, "GET", "keys/a", "", nil).Err(), client.Send(ctx, "GET", "list?prefix=a", "", nil).Err()}
+			if status != 204 {
+				errs = append(errs, lock.Delete(ctx, "a"))
+			}
+			for _, err := range errs {
+				expect(t, details(t, err).Status, status)
+			}
+			return nil
+		}), nil)
+	}
+	expect(t, details(t, connect(t, serve(t, clusterTime, empty).URL).Put(ctx, "a", "")).Status, 200)
+	expect(t, details(t, connect(t, serve(t, respond(304, "")).URL).FollowLeader(ctx, "a", nil)).Status, 304)
+}
+
 func TestErrorsHaveAKindAndNameTheServer(t *testing.T) {
 	ctx, _ := start(t)
 	for target, script := range map[error]reply{ErrPermissionDenied: denied,
@@ -99,16 +122,16 @@ func TestOnlyALoginThatHasWorkedOutlastsANewPassword(t *testing.T) {
 		os.WriteFile(file, []byte("ann:new"), 0o600)
 		rejected(w, r)
 	}
-	s := serve(t, rejected, lockHeld, rejected, rotating, done, denied)
+	s := serve(t, rejected, lockHeld, rejected, rotating, empty, denied)
 	client := connectWith(t, WithEndpoints(s.URL), WithLoginFile(file))
-	for _, expected := range []int{401, 423, 204, 403} {
+	for _, expected := range []int{401, 423, 200, 403} {
 		expect(t, client.Send(ctx, "GET", "locks/a", "", nil).Status, expected)
 	}
 	expect(t, s.logins()[3:5], "[ann:old ann:new]")
 }
 
 func serveTLS(t *testing.T, config *tls.Config) (*httptest.Server, *tls.Config) {
-	s := httptest.NewUnstartedServer(done)
+	s := httptest.NewUnstartedServer(empty)
 	s.TLS, s.Config.ErrorLog = config, log.New(io.Discard, "", 0)
 	s.StartTLS()
 	t.Cleanup(s.Close)
@@ -136,8 +159,8 @@ func TestCertificateErrorIsLoggedAndRetriedIfAServerWorksOrHasWorked(t *testing.
 	s, config := serveTLS(t, nil)
 	var output strings.Builder
 	logger := WithLogger(slog.New(slog.NewTextHandler(&output, nil)))
-	client := connectWith(t, WithEndpoints(s.URL, serve(t, done).URL), logger)
-	expect(t, client.Send(ctx, "GET", "keys/a", "", nil).Status, 204)
+	client := connectWith(t, WithEndpoints(s.URL, serve(t, empty).URL), logger)
+	expect(t, client.Send(ctx, "GET", "keys/a", "", nil).Status, 200)
 	expectText(t, output.String(), "unknown authority")
 
 	var handshakes atomic.Int64
@@ -150,7 +173,7 @@ func TestCertificateErrorIsLoggedAndRetriedIfAServerWorksOrHasWorked(t *testing.
 	client = connectWith(t, WithEndpoints(s.URL), WithTLSConfig(config))
 	client.endpoints[0].requests.DisableKeepAlives = true
 	for range 2 {
-		expect(t, client.Send(ctx, "GET", "keys/a", "", nil).Status, 204)
+		expect(t, client.Send(ctx, "GET", "keys/a", "", nil).Status, 200)
 	}
 }
 
@@ -175,7 +198,7 @@ func TestHandshakeOutlastsItsAttempt(t *testing.T) {
 		return nil, io.EOF
 	}})
 	client := connectWith(t, WithEndpoints(s.URL), WithTLSConfig(config), WithTimeout(20*time.Second))
-	expect(t, client.send(ctx, request{method: "GET", route: "keys/a", ttl: 2 * time.Second}).Status, 204)
+	expect(t, client.send(ctx, request{method: "GET", route: "keys/a", ttl: 2 * time.Second}).Status, 200)
 }
 
 func TestConnectionsAreReusedAndRenewalsHaveTheirOwn(t *testing.T) {
@@ -210,10 +233,10 @@ func TestFailureMovesRequestsToAnotherAddressOfTheName(t *testing.T) {
 	for _, failure := range []reply{frozen, unavailable} {
 		first := serve(t, failure)
 		_, port, _ := net.SplitHostPort(first.Listener.Addr().String())
-		second := serveAt(t, "127.0.0.2:"+port, done)
+		second := serveAt(t, "127.0.0.2:"+port, empty)
 		client := connect(t, "http://gateways.test:"+port)
 		dialed := resolve(client)
-		expect(t, client.send(ctx, request{method: "GET", route: "keys/a", ttl: 20 * time.Second}).Status, 204)
+		expect(t, client.send(ctx, request{method: "GET", route: "keys/a", ttl: 20 * time.Second}).Status, 200)
 		expect(t, first.methods(), "GET")
 		expect(t, second.methods(), "GET")
 		expect(t, []string{<-dialed, <-dialed}, "[gateways.test 127.0.0.2]")

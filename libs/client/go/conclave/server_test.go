@@ -47,6 +47,8 @@ func reject(status int, code string) reply { return respond(status, `{"code":"`+
 
 func found(value, etag string) reply { return respond(200, value, "ETag", etag) }
 
+func page(body string) reply { return respond(200, body, "Conclave-Event-Id", "1") }
+
 func written(etag string) reply { return respond(204, "", "ETag", etag) }
 
 func grant(ttl string) reply {
@@ -61,7 +63,9 @@ func canceling(cancel func()) reply {
 }
 
 var (
-	done        = respond(204, "")
+	done        = respond(204, "", "ETag", `"2"`, "Conclave-TTL", "600")
+	empty       = found("", `"2"`)
+	permanent   = respond(200, `{"header":{"revision":"4"},"kvs":[{"key":"YQ=="}]}`)
 	clusterTime = respond(409, `{"code":"write-id-rejected","writeIdTime":1800000000000}`)
 	denied      = reject(403, "permission-denied")
 	missing     = reject(404, "key-not-found")
@@ -170,7 +174,7 @@ func expectError(t *testing.T, err, target error) {
 	if !errors.Is(err, target) {
 		t.Fatalf("got the error %v, expected %v", err, target)
 	}
-	for _, other := range []error{ErrConditionFailed, ErrLocked, ErrConclaveLockLost,
+	for _, other := range []error{ErrConditionFailed, ErrKeyHasTTL, ErrLocked, ErrConclaveLockLost,
 		ErrUnauthenticated, ErrPermissionDenied, ErrUnavailable, ErrClosed} {
 		if other != target && errors.Is(err, other) {
 			t.Fatalf("the error %v also matches %v", err, other)
