@@ -125,6 +125,15 @@ requiring(
     expect(await keysOf('app/l')).toEqual([]);
   });
 
+  test('an update leaves a key with a TTL alone', async () => {
+    await api('keys/app/session?ttl=600', { method: 'PUT', body: 'old' });
+    const script = `import conclave, pytest
+with conclave.Client() as client, pytest.raises(conclave.KeyHasTTL):
+    client.update("app/session", lambda _: "new")`;
+    await python('-c', script);
+    expect(await api('keys/app/session')).toBe('old');
+  });
+
   test.each(['', 'Async'])('the page has the signatures of %sClient', async (prefix) => {
     const lines = (text: string): string[] => text.trim().split('\n').toSorted();
     const documented = codeBlocks(PAGE, 'text', 'Signatures')[0]!.replaceAll(/ +# .*/g, '');

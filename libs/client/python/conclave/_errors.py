@@ -38,6 +38,10 @@ class Conflict(Error):
     """An update was not applied, because other writers kept changing the key until the timeout."""
 
 
+class KeyHasTTL(Error):
+    """An update was not applied, because it would have removed the key's TTL or lease."""
+
+
 class Closed(Error):
     """The client was closed before or during the call."""
 

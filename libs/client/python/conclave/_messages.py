@@ -20,6 +20,8 @@ Text = str | Any  # Bytes if they are not UTF-8. With Any, callers need not chec
 
 # Outcomes that the API reports with an error status. A proxy's 404 has no code, and so is an error.
 _RESULT_CODES = ("key-not-found", "precondition-failed", "lock-held")
+# A compressing proxy makes ETags weak.
+ETAG = re.compile(r'(?:W/)?"?([1-9][0-9]*)"?')
 _ERROR_CHARACTERS_MAX = 200  # Of a proxy's error page.
 
 
@@ -51,12 +53,15 @@ class Request:
     wait_end: float = math.inf
     # If false, an attempt that has begun is completed, so that the client learns its result.
     is_interruptible: bool = True
+    is_json_api: bool = False  # The request is a read, and its route follows /v3/.
 
     def wait_seconds(self) -> int:
         """The API takes whole seconds."""
         return max(0, int(min(self.wait, self.wait_end - time.monotonic() + 0.1)))
 
     def target(self, wait: int) -> str:
+        if self.is_json_api:
+            return f"/v3/{self.route}"
         query = {**self.query, "wait": wait} if wait and self.route != "events" else self.query
         return f"/api/{self.route}?{urlencode(query)}"
 
@@ -81,6 +86,12 @@ class Response:
             return int(text)
         raise self.unexpected(f"with the invalid header {name}: {text}")
 
+    def etag(self) -> str:
+        """A proxy's own page can have an ETag too, but not one that is a revision."""
+        if ETAG.fullmatch(text := self.header("ETag")):
+            return text
+        raise self.unexpected(f"with the invalid header ETag: {text}")
+
     def fields(self) -> dict[str, Any]:
         """Returns the body's JSON object, or an empty one."""
         try:
@@ -93,7 +104,9 @@ class Response:
         if self.status == 304:
             return "If-None-Match" in request.headers and request.method == "GET"
         if self.status < 300:
-            return self.status == 200 if request.method == "GET" else self.status in (201, 204)
+            if request.method == "GET" or request.is_json_api:
+                return self.status == 200
+            return self.status == 204 or (self.status == 201 and request.method == "PUT")
         return self.status < 500 and self.fields().get("code") in _RESULT_CODES
 
     def error(self, hint: str) -> Error:

@@ -1,11 +1,10 @@
 """The body and the result of a transaction."""
 
 import json
-import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from ._messages import Data, Request, Response, write_field
+from ._messages import ETAG, Data, Request, Response, write_field
 
 # The key type of a Mapping is invariant, so Mapping[Data, ...] alone would reject a dict[str, str].
 Conditions = Mapping[str, str | None] | Mapping[bytes, str | None] | Mapping[Data, str | None]
@@ -40,7 +39,7 @@ class Transaction:
 
     def result(self, response: Response) -> TxnResult:
         if response.status == 204:
-            return TxnResult(response.header("ETag"))
+            return TxnResult(response.etag())
         return TxnResult(None, tuple(self._compared[index] for index in response.fields()["failed"]))
 
 
@@ -53,7 +52,6 @@ def _list_of(keys: Iterable[Data], name: str) -> list[Data]:
 def _revision(etag: str | None) -> int | None:
     if etag is None:
         return None
-    # A compressing proxy makes ETags weak.
-    if isinstance(etag, str) and (match := re.fullmatch(r'(?:W/)?"?([1-9][0-9]*)"?', etag)):
+    if isinstance(etag, str) and (match := ETAG.fullmatch(etag)):
         return int(match[1])
     raise ValueError(f"each value of if_match must be an ETag or None, got {etag!r}")

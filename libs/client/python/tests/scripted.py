@@ -16,7 +16,7 @@ HANG_SECONDS = 30  # Only a failing test waits for this long.
 Reply = tuple[int, dict[str, Any], str]
 Serve = Callable[..., "Server"]
 
-DONE: Reply = (204, {}, "")
+DONE: Reply = (204, {"Conclave-TTL": 600}, "")
 FROZEN = None  # No response, until the client disconnects.
 
 

@@ -1,5 +1,6 @@
 import json
 import pickle
+from collections.abc import Callable
 from typing import Any
 
 import pytest
@@ -15,6 +16,7 @@ from scripted import (
     Serve,
     error,
     found,
+    grant,
     urls,
     written,
 )
@@ -22,7 +24,8 @@ from scripted import (
 import conclave
 from conclave import Client
 
-PERMANENT = error(409, "no-ttl")
+PERMANENT: Reply = (200, {}, '{"header":{},"kvs":[{"key":"aw=="}]}')
+LEASED: Reply = (200, {}, '{"header":{},"kvs":[{"key":"aw==","lease":"5"}]}')
 
 
 def test_the_etag_of_a_missing_key_is_a_condition(serve: Serve) -> None:
@@ -77,10 +80,24 @@ def test_an_update_repeats_after_a_conflict(serve: Serve) -> None:
     assert (second.body, second.headers["If-Match"], second.query) == (b"5", '"9"', {"key": "k"})
 
 
-def test_an_update_keeps_the_ttl(serve: Serve) -> None:
-    server = serve(found("a"), FAILED, found("b", 2), (204, {"Conclave-TTL": 40}, ""), CLOCK, written())
-    assert Client(endpoints=server.url).update("k", lambda value: (value or b"") * 2) == b"bb"
-    assert server.requests[-1].query["ttl"] == "40"
+def test_an_update_changes_nothing_unless_the_key_is_permanent(serve: Serve) -> None:
+    server = serve(found("a"), LEASED, found("a"), (200, {}, "{}"))
+    client = Client(endpoints=server.url)
+    with pytest.raises(conclave.KeyHasTTL):
+        client.update("k", lambda _: "v")
+    with pytest.raises(conclave.Error, match="200"):
+        client.update("k", lambda _: "v")
+    assert [one.path for one in server.requests] == ["/api/keys?key=k", "/v3/kv/range"] * 2
+    assert json.loads(server.requests[1].body) == {"key": "aw==", "keys_only": True}
+
+
+def test_an_update_through_a_released_lock_sends_nothing(serve: Serve) -> None:
+    server = serve(grant(), DONE, found("a"), LEASED)
+    with Client(endpoints=server.url).lock("a") as lock:
+        pass
+    with pytest.raises(conclave.LockLost):
+        lock.update("k", lambda _: "v")
+    assert server.methods == "PUT DELETE"
 
 
 def test_an_update_that_has_no_time_to_repeat_reports_the_conflict(serve: Serve, monkeypatch: Any) -> None:
@@ -152,3 +169,20 @@ def test_the_page_of_a_proxy_is_never_a_result(serve: Serve) -> None:
         with pytest.raises(conclave.Error, match="200"):
             call("k")
     assert client.delete("k")
+
+
+@pytest.mark.parametrize("status", [200, 201, 202, 204])
+def test_a_success_needs_the_status_and_the_headers_of_the_api(serve: Serve, status: int) -> None:
+    page: Reply = (status, {"ETag": '"5f3-264"'}, "")
+    client = Client(endpoints=serve(CLOCK, *[page] * 8).url)
+    calls: list[Callable[[], object]] = [
+        lambda: client.put("k", "v", create=True),
+        lambda: client.txn(put={"k": "v"}),
+        lambda: client.get("k"),
+        lambda: client.leader("k"),
+        lambda: client.renew("k", '"1"'),
+        client.register("k", "v").__enter__,
+    ]
+    for call in calls if status == 204 else [*calls, lambda: client.delete("k")]:
+        with pytest.raises(conclave.Error, match=f"responded with {status}"):
+            call()

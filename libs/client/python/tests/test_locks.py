@@ -1,4 +1,5 @@
 import os
+import re
 import socket
 import threading
 import time
@@ -48,6 +49,7 @@ def test_a_free_lock_takes_two_requests_and_names_its_holder(serve: Serve) -> No
     with client.campaign("a b", "me"):
         assert server.requests[2].body == b"me"
     assert server.requests[0].query["id"] != server.requests[2].query["id"]
+    assert re.fullmatch("[0-9a-f]{32}", server.requests[0].query["id"])
 
 
 def test_each_kind_of_write_is_guarded(serve: Serve) -> None:
@@ -137,7 +139,7 @@ def test_a_lock_is_lost_after_its_ttl_although_its_thread_cannot_run(serve: Serv
         is_over.set()
 
 
-@pytest.mark.parametrize("failure", [LOST, DENIED, DONE])  # DONE lacks the TTL.
+@pytest.mark.parametrize("failure", [LOST, DENIED, (204, {}, "")])  # The last lacks the TTL.
 def test_a_failed_renewal_signals_the_loss(serve: Serve, failure: Reply) -> None:
     server = serve(grant(300), grant(300), failure)
     with Client(endpoints=server.url).lock("a", ttl=600) as lock:

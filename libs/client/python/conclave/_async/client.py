@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import base64
 import builtins
+import json
 import math
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Hashable, Iterable
@@ -11,7 +13,7 @@ from functools import partial
 from typing import Any, TypeVar
 
 from .. import _asyncio as runtime
-from .._errors import Closed, Conflict, Error, LockLost
+from .._errors import Closed, Conflict, Error, KeyHasTTL, LockLost
 from .._messages import (
     ANY,
     Data,
@@ -154,15 +156,18 @@ class AsyncClient:
         timeout: float | None = None,
     ) -> bytes:
         """Replaces the value with `change(value)`, and returns the new value. If another client writes the
-        key in between, it calls `change` again. A key with a TTL keeps it, and the TTL restarts."""
+        key in between, it calls `change` again. If the key has a TTL or a lease, which the write would
+        remove, it raises KeyHasTTL."""
+        if lock:
+            lock._parameter()  # A lost lock takes precedence over KeyHasTTL.
         deadline, delays = self._deadline(timeout), backoff(first=0.005, last=0.25)
         while True:
             value, etag = await self._get(key, deadline)
-            ttl = None if etag is None else await self._ttl_of(key, etag, deadline)
-            if ttl != 0:
-                new = to_bytes(change(value), "the result of change")
-                if await self._put(key, new, ttl, condition_headers(etag), lock, deadline):
-                    return new
+            if etag is not None:
+                await self._require_permanent(key, deadline)
+            new = to_bytes(change(value), "the result of change")
+            if await self._put(key, new, None, condition_headers(etag), lock, deadline):
+                return new
             delay = next(delays)
             if time.monotonic() + delay + _LAST_UPDATE_SECONDS >= deadline:
                 text = f"other clients kept changing {key!r} until the timeout"
@@ -171,7 +176,10 @@ class AsyncClient:
 
     async def renew(self, key: Data, etag: str, *, timeout: float | None = None) -> bool:
         """Restarts the TTL of a key. Returns False if the key has expired or was replaced."""
-        return (await self._renew(key, etag, _UNKNOWN_TTL, self._deadline(timeout))).status == 204
+        query = {"key": to_bytes(key, "key")}
+        request = Request("POST", "renew", query, condition_headers(etag), ttl=_UNKNOWN_TTL)
+        response = await self._send(request, self._deadline(timeout))
+        return response.status == 204 and response.number("Conclave-TTL") > 0
 
     def follow(
         self, prefix: Data, on_stale: Callable[[bool], object] | None = None
@@ -296,21 +304,19 @@ class AsyncClient:
         if ttl is not None:
             request.query["ttl"] = check_ttl(ttl)
         response = await self._write(request, key, lock, deadline)
-        return None if response.status == 412 else response.header("ETag")
+        return None if response.status == 412 else response.etag()
 
-    async def _renew(self, key: Data, etag: str, ttl: float, deadline: float) -> Response:
-        request = Request("POST", "renew", {"key": to_bytes(key, "key")}, condition_headers(etag), ttl=ttl)
-        return await self._send(request, deadline)
-
-    async def _ttl_of(self, key: Data, etag: str, deadline: float) -> int | None:
-        """Returns None for a permanent key, and 0 if the key has changed. Only a renewal reports the TTL."""
-        try:
-            response = await self._renew(key, etag, math.inf, deadline)
-        except Error as error:
-            if error.code != "no-ttl":
-                raise
-            return None
-        return response.number("Conclave-TTL") if response.status == 204 else 0
+    async def _require_permanent(self, key: Data, deadline: float) -> None:
+        """Uses etcd's JSON API, because the plain one reports a lease only by renewing it. The lease cannot
+        change without the ETag, so the result holds for a write with an earlier ETag."""
+        body = json.dumps({"key": base64.b64encode(to_bytes(key, "key")).decode(), "keys_only": True})
+        request = Request("POST", "kv/range", {}, body=body.encode(), is_json_api=True)
+        response = await self._send(request, deadline)
+        if "header" not in (fields := response.fields()):
+            raise response.unexpected("and not with the result of /v3/kv/range")
+        if any("lease" in entry for entry in fields.get("kvs", [])):
+            text = f"cannot update {key!r}, because it has a TTL or a lease; use put with ttl and if_match"
+            raise KeyHasTTL(text, response.server)
 
     async def _read_pages(
         self, query: dict[str, bytes], deadline: float, restarts: int
@@ -331,4 +337,4 @@ class AsyncClient:
 
 
 def _entry(response: Response) -> tuple[bytes | None, str | None]:
-    return (None, None) if response.status == 404 else (response.body, response.header("ETag"))
+    return (None, None) if response.status == 404 else (response.body, response.etag())

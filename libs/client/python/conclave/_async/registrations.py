@@ -70,7 +70,9 @@ class AsyncRegistration:
                     renewal = Request(
                         "POST", "renew", {"key": self._key}, {"If-Match": self._seen}, ttl=self._ttl
                     )
-                    await self._transport.send(renewal, math.inf, self._stop)
+                    response = await self._transport.send(renewal, math.inf, self._stop)
+                    if response.status == 204:
+                        response.number("Conclave-TTL")  # Raises if the response is a proxy's own.
             except Closed:
                 return
             except Error as error:
@@ -91,7 +93,7 @@ class AsyncRegistration:
         if not isinstance(response, Response):
             return False
         if response.status != 304:
-            self._seen = None if response.status == 404 else response.header("ETag")
+            self._seen = None if response.status == 404 else response.etag()
             if self._seen and response.body != self._value:
                 log.warning(
                     "another client has replaced %r, which is restored once it is deleted", self._name
@@ -104,7 +106,7 @@ class AsyncRegistration:
         request = Request("PUT", "keys", query, condition, self._value, self._ttl, is_interruptible=False)
         response = await self._transport.write(request, self._key, deadline, self._stop)
         if response.status != 412:
-            self._seen = self._written = response.header("ETag")
+            self._seen = self._written = response.etag()
             log.info("registered %r", self._name)
 
 

@@ -71,7 +71,9 @@ class Registration:
                     renewal = Request(
                         "POST", "renew", {"key": self._key}, {"If-Match": self._seen}, ttl=self._ttl
                     )
-                    self._transport.send(renewal, math.inf, self._stop)
+                    response = self._transport.send(renewal, math.inf, self._stop)
+                    if response.status == 204:
+                        response.number("Conclave-TTL")  # Raises if the response is a proxy's own.
             except Closed:
                 return
             except Error as error:
@@ -92,7 +94,7 @@ class Registration:
         if not isinstance(response, Response):
             return False
         if response.status != 304:
-            self._seen = None if response.status == 404 else response.header("ETag")
+            self._seen = None if response.status == 404 else response.etag()
             if self._seen and response.body != self._value:
                 log.warning(
                     "another client has replaced %r, which is restored once it is deleted", self._name
@@ -105,7 +107,7 @@ class Registration:
         request = Request("PUT", "keys", query, condition, self._value, self._ttl, is_interruptible=False)
         response = self._transport.write(request, self._key, deadline, self._stop)
         if response.status != 412:
-            self._seen = self._written = response.header("ETag")
+            self._seen = self._written = response.etag()
             log.info("registered %r", self._name)
 
 
