@@ -56,7 +56,8 @@ conclave_register() {
   return "$conclave_exit"
 }
 
-# conclave_lock NAME COMMAND... waits for a lock, holds it while COMMAND runs, and returns its exit status.
+# conclave_lock NAME COMMAND... waits for a lock, holds it until COMMAND and its background processes have
+# exited, and returns its exit status. A daemon, which has left its parent and its session, is exempt.
 # COMMAND, which can be a function, gets CONCLAVE_LOCK for "?lock=". The TTL is lock_ttl, by default 30 seconds.
 #
 # If the lock may be lost, or after SIGHUP, SIGINT, SIGQUIT or SIGTERM, all processes of COMMAND get SIGTERM and
@@ -74,6 +75,7 @@ conclave_campaign() {
     [012]:*) echo 'conclave: a lock needs a name and a command' >&2 && return 1 ;;
     *:[0-4] | *:0* | *:*[!0-9]*) echo "lock_ttl must be at least 5, got $conclave_ttl" >&2 && return 1 ;;
   esac
+  # The servers recognize an overwritten key as a lock's only by an ID of 32 lowercase hex digits.
   conclave_name=$1 conclave_value=${2:-$(uname -n):$$} conclave_id=$(conclave_random 16) conclave_exit=1
   shift 2
   conclave_route="locks?key=$(conclave_encode "$conclave_name")&id=$conclave_id"
@@ -113,7 +115,7 @@ conclave_retry_write() {
     conclave_retry keys/time -X DELETE -H 'Write-Id: ffffffff-ffff-7fff-bfff-ffffffffffff' -H 'If-Match: "1"'
     case $status:$body in
       *'"writeIdTime":'*) conclave_time=${body##*'"writeIdTime":'} ;;
-      2??:* | 404:*'"key-not-found"'* | 412:*)
+      204:* | 404:*'"key-not-found"'* | 412:*)
         status=000 body="the response lacks the cluster's time; check the URL, and any proxy in between"
         return 0
         ;;
@@ -147,21 +149,39 @@ conclave_attempt() {
   body=$(printf %s "${LOGIN:-}" | sed 's/[\\"]/\\&/g; s/.*/user = "&"/' |
     curl -sS -K - -m 10 --globoff --path-as-is \
       ${CA_FILE:+--cacert "$CA_FILE"} ${CERT_FILE:+--cert "$CERT_FILE" --key "$KEY_FILE"} \
-      -w '|%{http_code}|%header{etag}|%header{conclave-event-id}|%header{conclave-ttl}|%header{conclave-lock}' \
-      "$@" --no-location "${conclave_endpoint%/}/api/$conclave_path") || body='no response|000||||'
+      -w '|%{method}|%{http_code}|%header{etag}|%header{conclave-event-id}|%header{conclave-ttl}|%header{conclave-lock}' \
+      "$@" --no-location "${conclave_endpoint%/}/api/$conclave_path") || body='no response||000||||'
   conclave_held=${body##*|} body=${body%|*}
   conclave_granted=${body##*|} body=${body%|*}
   event_id=${body##*|} body=${body%|*}
   etag=${body##*|} body=${body%|*}
   status=${body##*|} body=${body%|*}
+  conclave_method=${body##*|} body=${body%|*}
+  if [ "${status#2}" != "$status" ] && ! conclave_is_from_api; then
+    body="a proxy has sent a $status response of its own, or removed headers; check the URL"
+    status=000 etag='' event_id=''
+    return 0
+  fi
   conclave_is_final && return
   conclave_failures=$((${conclave_failures:-0} + 1))
   return 1
 }
 
-conclave_endpoints() { echo "${ENDPOINTS:-http://127.0.0.1:2379}" | tr ', ' '\n\n' | grep .; }
+conclave_endpoints() { echo "${ENDPOINTS:-http://127.0.0.1:2379}" | tr , ' ' | tr ' ' '\n' | grep .; }
 
 conclave_is_final() { case $status in 501 | 507) ;; 000 | 408 | 429 | 5??) return 1 ;; esac; }
+
+# A success needs the API's status and headers. A proxy's own page often has the status 200, and may have an ETag.
+conclave_is_from_api() {
+  case $conclave_method:$status in GET:200 | HEAD:200 | PUT:20[14] | POST:204 | DELETE:204) ;; *) return 1 ;; esac
+  case $conclave_method:${conclave_path%%[/?]*} in
+    DELETE:*) ;;
+    PUT:locks | POST:locks) [ -n "$conclave_granted" ] && [ -n "$conclave_held" ] ;;
+    *:renew) [ -n "$conclave_granted" ] ;;
+    *:list) [ -n "$event_id" ] ;;
+    *:keys | *:locks | *:txn) case ${etag#W/} in '' | *[!0-9\"]*) return 1 ;; esac ;;
+  esac
+}
 
 # A result, such as a missing key, needs the API's code, because the status alone may be a proxy's.
 conclave_is_code() { case $status:$body in [45]??:*"\"code\":\"$1\""*) ;; *) return 1 ;; esac; }
@@ -254,10 +274,6 @@ conclave_acquire() {
       --data-raw "$conclave_value" -m "$(conclave_seconds $((conclave_wait * 100 + conclave_timeout)))"; then
       conclave_sleep 50
     elif [ "$status" = 204 ]; then
-      if [ -z "$conclave_granted" ] || [ -z "$conclave_held" ]; then
-        echo "cannot acquire the lock $conclave_name: a proxy has removed the Conclave- headers" >&2
-        break
-      fi
       conclave_extend
       conclave_clock
       [ -n "$conclave_signal" ] || [ "$conclave_now" -ge "$conclave_stop" ] || return 0
@@ -282,13 +298,20 @@ conclave_run() {
   conclave_owner=$(exec sh -c 'echo "$PPID"') # In a subshell, $$ is another process.
   # A background command would otherwise read /dev/null.
   { conclave_start "$@" <&9 9<&- & } 9<&0
-  conclave_job=$!
+  # conclave_first is cleared once that process has exited, because another can then get its ID.
+  conclave_job=$! conclave_first=$!
   conclave_hold >/dev/null &
   conclave_holder=$!
   # Any trap interrupts wait, including the caller's.
   while [ -z "$conclave_signal" ]; do
     wait "$conclave_job" && conclave_exit=0 || conclave_exit=$?
-    kill -0 "$conclave_job" 2>/dev/null || break
+    kill -0 "$conclave_job" 2>/dev/null || { conclave_first='' && break; }
+  done
+  conclave_delay=5
+  # One scan misses a process that starts a successor and exits meanwhile.
+  while [ -z "$conclave_signal" ] && [ -n "$(conclave_job_processes '' && conclave_job_processes '')" ]; do
+    conclave_sleep "$conclave_delay"
+    conclave_delay=$((conclave_delay < 50 ? conclave_delay * 2 : 100))
   done
   if [ -n "$conclave_signal" ]; then
     conclave_clock
@@ -316,6 +339,7 @@ conclave_hold() {
   trap 'conclave_is_done=1' USR1
   while conclave_clock && conclave_left=$((conclave_stop - conclave_now)) && [ "$conclave_left" -gt 0 ]; do
     [ -z "$conclave_is_done" ] || exit 0
+    kill -0 "$conclave_job" 2>/dev/null || conclave_first=''
     if ! kill -0 "$conclave_owner" 2>/dev/null; then
       conclave_end_job $((conclave_now + conclave_grace))
       conclave_clean_up "$conclave_route"
@@ -324,7 +348,7 @@ conclave_hold() {
     if [ "$conclave_now" -ge "$conclave_due" ]; then
       conclave_attempt "$conclave_route" -X POST \
         -m "$(conclave_seconds $((conclave_left < conclave_timeout ? conclave_left : conclave_timeout)))" || :
-      if [ "$status" = 204 ] && [ -n "$conclave_granted" ]; then
+      if [ "$status" = 204 ]; then
         conclave_extend
       elif conclave_is_code lock-lost; then
         conclave_kill=$((conclave_now + 100)) # Another client may already hold the lock.
@@ -345,7 +369,7 @@ conclave_hold() {
 
 # conclave_end_job TIME sends SIGTERM to the command's processes, SIGKILL from TIME on, and waits until none is left.
 conclave_end_job() {
-  conclave_pids=$(conclave_job_processes "$conclave_job")
+  conclave_pids=$(conclave_job_processes "$conclave_first")
   conclave_signal_job TERM
   while conclave_pids=$(conclave_job_processes "$conclave_pids") && [ -n "$conclave_pids" ]; do
     conclave_clock
@@ -357,15 +381,16 @@ conclave_end_job() {
 # The caller's IFS may not split at spaces.
 conclave_signal_job() { eval "kill -$1 $conclave_pids" 2>/dev/null || :; }
 
-# conclave_job_processes PIDS prints those that still run, the processes with the command's marks, and all their
-# descendants. A process group would not do: without a terminal, most shells cannot create one for a function,
-# and programs such as timeout leave theirs.
+# conclave_job_processes PIDS prints those that still run, the processes of this session with the command's
+# marks, and all their descendants. A process group would not do: without a terminal, most shells cannot create
+# one for a function, and programs such as timeout leave theirs.
 conclave_job_processes() {
   {
     set +ef
     if [ -r /proc/self/stat ]; then
       grep -l "conclave_job_$conclave_id=" /proc/[0-9]*/environ
       find /proc/[0-9]*/fd/9 -prune -exec ls -l {} + | sed -nE "s|.* (/proc/.*) -> /proc/$conclave_job/stat.*|\1|p"
+      sed 's/.*) /self /' /proc/self/stat
       cat /proc/[0-9]*/stat | LC_ALL=C sed 's/ (.*) / /'
     else
       ps -A -o pid= -o stat= -o ppid=
@@ -373,8 +398,9 @@ conclave_job_processes() {
     :
   } 2>/dev/null | awk -v known="$1" '
     BEGIN { for (i = split(known, pids); i > 0; i--) isJob[pids[i]] = 1 }
-    /^\/proc\// { split($0, path, "/"); isJob[path[3]] = 1; next }
-    $2 !~ /^[ZX]/ { parent[$1] = $3 }
+    /^\/proc\// { split($0, path, "/"); isMarked[path[3]] = 1; next }
+    $1 == "self" { session = $5; next }
+    $2 !~ /^[ZX]/ { parent[$1] = $3; if (($1 in isMarked) && $5 == session) isJob[$1] = 1 }
     END {
       do {
         added = 0

@@ -17,10 +17,14 @@ let cluster: TestCluster;
 let admin: Client;
 let proxyUrl: string;
 const shells: TestProcess[] = [];
-/** Responds with the status at the start of the path, as a proxy that is not Conclave would. */
+/**
+ * Responds with the status at the start of the path, as a proxy that is not Conclave would. It reports the
+ * cluster's time, so that the client sends its write.
+ */
 const proxy = createServer(({ url = '' }, response) => {
+  if (/^\/2.*\/time$/.test(url)) return void response.writeHead(409).end('{"writeIdTime":1}');
   const location = cluster.members[0]!.clientUrl + url.slice(4);
-  response.writeHead(Number(url.slice(1, 4)), { location }).end('<html>');
+  response.writeHead(Number(url.slice(1, 4)), { location, etag: '"5f3-264"' }).end('<html>');
 });
 
 beforeAll(async () => {
@@ -87,12 +91,15 @@ test('a missing key is no error', async () => {
   expect(await resultOf(start(script))).toEqual({ code: 0, output: '404\n' });
 });
 
-test.each([301, 404, 412, 423])("a proxy's status %d is an error that names it", async (status) => {
+test.each([200, 201, 204, 301, 404, 412, 423])("a proxy's %d is an error", async (status) => {
   const ENDPOINTS = `${proxyUrl}/${status}`;
   for (const [script, code] of Object.entries({
     'conclave_send keys/a': 2,
     'conclave_send keys/a -L -X PUT -d 1': 2,
     'conclave_write keys/a -X PUT -d 1': 2,
+    'conclave_write txn -d {}': 2,
+    'conclave_send renew/a -X POST': 2,
+    'conclave_send list?prefix=a': 2,
     'conclave_leader a': 2,
     'conclave_lock a true': 1,
   })) {
@@ -105,8 +112,8 @@ test.each([301, 404, 412, 423])("a proxy's status %d is an error that names it",
   }
 });
 
-test('a write that another program accepts is an error', async () => {
-  const shell = start('conclave_write keys/a -X PUT -d 1', { ENDPOINTS: `${proxyUrl}/200` });
+test("a proxy's page is not a deletion", async () => {
+  const shell = start('conclave_write keys/a -X DELETE', { ENDPOINTS: `${proxyUrl}/200` });
   expect(await shell.ended).toMatchObject({ code: 2 });
 });
 

@@ -161,12 +161,43 @@ test('the whole job ends if its lock is taken away', async () => {
   expect(jobPids().filter(isRunning)).toEqual([]);
 });
 
-test("a job that ends by itself keeps its daemon, and the caller's traps do not end it", async () => {
-  const job = `job() { kill -USR2 $$; sleep 600 >/dev/null 2>&1 & echo "pid $!"; }`;
+test("a daemon does not hold the lock, and the caller's traps do not end it", async () => {
+  const job = `job() { kill -USR2 $$; setsid sleep 600 >/dev/null 2>&1 & echo "pid $!"; }`;
   await start(`trap : USR2; ${job}; conclave_lock '${NAME}' job`).ended;
   const daemons = jobPids().filter(isRunning);
   for (const pid of daemons) process.kill(Number(pid));
   expect({ code: shell.exit?.code, daemons: daemons.length }).toEqual({ code: 0, daemons: 1 });
+});
+
+/** Starts a job that returns at once, and leaves a subshell that runs until its `sleep` is ended. */
+async function startBackgroundJob(status: number): Promise<void> {
+  const child = `sh -c 'echo "pid $$"; exec sleep 600' || echo finished`;
+  start(`job() { (${child}) 2>/dev/null & return ${status}; }; conclave_lock '${NAME}' job`);
+  await until('the child runs', () => jobPids().length === 1);
+}
+
+test('the lock is held and renewed until the background processes have exited', async () => {
+  await startBackgroundJob(7);
+  try {
+    await outlastsTtl();
+    const { entries } = await admin.kv.list(prefix(`${NAME}/`));
+    expect(entries[0]!.key.toString().slice(NAME.length)).toMatch(/^\/[0-9a-f]{32}$/);
+  } finally {
+    process.kill(Number(jobPids()[0]));
+  }
+  expect(await shell.ended).toMatchObject({ code: 7 });
+  expect(shell.output).toContain('finished');
+  expect(await tickets()).toBe(0);
+});
+
+test.each([
+  ['SIGTERM', 143, () => shell.kill('SIGTERM')],
+  ['a loss', 1, () => admin.kv.delete(prefix(`${NAME}/`))],
+])('%s ends the background processes of a job that has returned', async (_name, code, event) => {
+  await startBackgroundJob(0);
+  await event();
+  expect(await shell.ended).toMatchObject({ code });
+  expect(jobPids().filter(isRunning)).toEqual([]);
 });
 
 test('a holder outlasts its TTL although a gateway is frozen and the wall clock is unusable', async () => {
@@ -188,6 +219,6 @@ test('a missing route is an error', async () => {
 test.each(Object.entries(GRANT))('a grant with only %s is released', async (name, value) => {
   granting = { headers: { [name]: value }, methods: [] };
   await start('conclave_lock a echo held', `${proxyUrl}/grant`).ended;
-  expect(shell.output).toMatch(/^cannot acquire the lock a: a proxy .*\n$/);
+  expect(shell.output).toMatch(/^cannot acquire the lock a: .* a proxy .*\n$/);
   expect(granting.methods).toEqual(['PUT', 'DELETE']);
 });
