@@ -50,7 +50,7 @@ const REQUESTS: Request[] = [
     method,
     path,
     headers: conditionsOf(method, path)[0] ?? {},
-    ...(bodyOf(path) && { body: bodyOf(path) }),
+    body: bodyOf(path) ?? '',
   })),
   ...[...JSON_PATHS, '/v3beta/kv/put'].map((path) => ({ method: 'POST', path, body: '{}' })),
 ];
