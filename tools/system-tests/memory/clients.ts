@@ -25,7 +25,7 @@ const REFUSAL = new RegExp(
   '^(ResourceExhausted|SDK resource-exhausted|HTTP 429)|etcdserver: too many requests|' +
     'too many large responses|too many password checks|too little memory to delete|' +
     'no memory for more watches|ended the stream to free memory|' +
-    // An overloaded server resets new connections, on which the SDK has sent nothing.
+    // A server closes a new connection in an overload, or if this process is late. Nothing has been sent.
     '^SDK unavailable: dial |' +
     // The events of v2 writes must fit into memory.
     '"errorCode":300.*request is too large|POST too large',
