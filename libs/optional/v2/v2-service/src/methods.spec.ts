@@ -70,6 +70,25 @@ test('large events must fit into memory, and small writes and deletes always do'
   expect(bench.ok(DO, { method: 'DELETE', path: '/a' }).error).toBeNull();
 });
 
+test('a large write that times out holds its memory until the member has caught up', () => {
+  const bench = newBench();
+  const { replica, api } = bench;
+  const reads: ((error: 'timeout' | null) => void)[] = [];
+  replica.linearizableRead = (_timeoutMs, done) => {
+    reads.push(done);
+    return () => undefined;
+  };
+  const request = { method: 'PUT', path: '/a', val: 'v'.repeat(20_000) };
+  bench.ok(DO, request);
+  expect({ held: api.ledger.setAsideBytes, reads }).toEqual({ held: 0, reads: [] });
+  replica.failure = 'timeout';
+  expect(bench.status(DO, request)).toContain('timed out');
+  reads.pop()!('timeout');
+  expect(api.ledger.setAsideBytes).toBeGreaterThan(0);
+  reads.pop()!(null);
+  expect(api.ledger.setAsideBytes).toBe(0);
+});
+
 test('the history of large events shrinks if memory is short, and raises no alarm', () => {
   const MIB = 2 ** 20;
   const retained = (totalBytes: number) => {

@@ -111,28 +111,45 @@ function change(api: ApiContext, call: UnaryCall, request: V2Request): void {
   }
   const error = validateV2Request(request);
   if (error !== null) return call.reply(v2Failure(api, error));
+  let isApplied = false;
   if (method !== 'DELETE') {
     const cost = request.path.length + request.val.length;
     if (!api.quotas.admitV2(call, cost) || !api.space.admit(call, cost)) return;
     if (v2StoreOf(api.replica.machine).bytes + cost > KEYS_BYTES_MAX) return call.fail('no-space');
-    if (!admitEvent(api, call, request)) return;
+    const bytes = largeEventBytes(api, request);
+    if (bytes > 0) {
+      const release = api.writeMemory.admitEvent(call, bytes);
+      if (release === null) return;
+      call.onFinished(() => (isApplied ? release() : afterBacklog(api, release)));
+    }
   }
   const body = V2Request.encode(rebaseExpiration(request, nowNs(api.replica)));
   api.write(call, RequestField.V2, body, (response) => {
+    isApplied = true;
     // Concatenating protobuf messages merges them: the applied result, and the Raft index and term.
     call.reply(concatBytes([response, v2Response(api, {})]));
   });
 }
 
-/** An event has the new and the previous value as JSON. A refresh keeps the value, and must not fail. */
-function admitEvent(api: ApiContext, call: UnaryCall, { path, val, refresh }: V2Request): boolean {
-  if (refresh === true) return true;
+/** An abandoned write is still applied. If its memory were free at once, such writes would pile up. */
+function afterBacklog(api: ApiContext, done: () => void): void {
+  api.replica.linearizableRead(api.requestTimeoutMs, (error) => {
+    if (error === 'timeout') afterBacklog(api, done);
+    else done();
+  });
+}
+
+/**
+ * An event has the new and the previous value as JSON. Returns 0 if it is small, and for a refresh, which
+ * must not fail.
+ */
+function largeEventBytes(api: ApiContext, { path, val, refresh }: V2Request): number {
+  if (refresh === true) return 0;
   const store = v2StoreOf(api.replica.machine);
   const node = store.nodeAt(path);
   const previous = node instanceof V2StoreError ? '' : node.value;
-  if (val.length + previous.length <= SMALL_EVENT_LENGTH) return true;
-  const bytes = quotedLengthMax(val) + quotedLengthMax(previous);
-  return api.writeMemory.admitEvent(call, bytes);
+  if (val.length + previous.length <= SMALL_EVENT_LENGTH) return 0;
+  return quotedLengthMax(val) + quotedLengthMax(previous);
 }
 
 /** Rebases the expiration time from the caller's clock to this member's clock. */

@@ -34,8 +34,10 @@ const PENDING_HEAP = { ...TXN_HEAP, put: 0, deleteRange: 0 };
 const SCANNED_BYTES_MIN = 2 * 1024;
 /** A lighter transaction is covered by the memory that its call has taken. */
 const COUNTED_HEAP_BYTES_MIN = 64 * 1024;
-/** Wide transactions and large events share this part of what is free, unless one runs alone. */
-const SET_ASIDE_SHARE = 1 / 2;
+/** Wide transactions share this part of what is free, unless one runs alone. */
+const TXNS_SHARE = 1 / 2;
+/** The same for large events. Each is slow to apply, and renewals wait behind all that are admitted. */
+const EVENTS_SHARE = 1 / 4;
 
 /** In addition to the key itself: 18 bytes in the index, and 13 until the write reaches RocksDB. */
 const DELETED_KEY_BYTES = 31;
@@ -110,14 +112,16 @@ export class WriteMemory {
     return false;
   }
 
-  /** Like `admit`, for a write that creates an event, which can be much larger than its request. */
-  admitEvent(call: UnaryCall, eventBytes: number): boolean {
-    const ledger = this.#ledger;
+  /**
+   * Like `admit`, for a write that creates an event, which can be much larger than its request. Returns a
+   * function that releases its memory, or null if it has ended the call.
+   */
+  admitEvent(call: UnaryCall, eventBytes: number): (() => void) | null {
     const bytes = REQUEST_COPIES * eventBytes;
-    if (!ledger.fits({ heapBytes: 0, nativeBytes: bytes }))
-      call.end(Status.INVALID_ARGUMENT, EtcdError.REQUEST_TOO_LARGE);
-    else this.#setAside(call, bytes);
-    return !call.isFinished;
+    if (this.#ledger.fits({ heapBytes: 0, nativeBytes: bytes }))
+      return this.#setAside(call, bytes, EVENTS_SHARE);
+    call.end(Status.INVALID_ARGUMENT, EtcdError.REQUEST_TOO_LARGE);
+    return null;
   }
 
   #admitTxn(call: UnaryCall, heapBytes: number): void {
@@ -133,15 +137,18 @@ export class WriteMemory {
         return call.end(Status.INVALID_ARGUMENT, error);
     }
     const heldBytes = heapBytes < COUNTED_HEAP_BYTES_MIN ? 0 : weighTxn(body, PENDING_HEAP);
-    if (heldBytes >= COUNTED_HEAP_BYTES_MIN) this.#setAside(call, heldBytes);
+    if (heldBytes < COUNTED_HEAP_BYTES_MIN) return;
+    const release = this.#setAside(call, heldBytes, TXNS_SHARE);
+    if (release !== null) call.onFinished(release);
   }
 
-  #setAside(call: UnaryCall, bytes: number): void {
+  #setAside(call: UnaryCall, bytes: number, shareMax: number): (() => void) | null {
     const { free, setAsideBytes } = this.#ledger;
     const all = { heapBytes: setAsideBytes + bytes, nativeBytes: 0 };
-    if (setAsideBytes > 0 && memoryShare(free, all) > SET_ASIDE_SHARE)
-      call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
-    else call.onFinished(this.#ledger.setAside(bytes));
+    if (setAsideBytes === 0 || memoryShare(free, all) <= shareMax)
+      return this.#ledger.setAside(bytes);
+    call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
+    return null;
   }
 
   /** Returns the number of keys in the ranges, and the range with the most. */
