@@ -15,6 +15,8 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** The string lets a shell script insert an ETag with its quotes. */
 export const REVISION_PATTERN = /^[1-9][0-9]{0,14}$/;
+/** The text, its two forms without strings, the parsed strings, their bytes and the encoded request. */
+const PARSED_COPIES = 6;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
@@ -59,7 +61,7 @@ export function parseTxn(bytes: Uint8Array): TxnBody {
 
 /** Also counts the fields, because `JSON.parse` drops a repeated one. */
 function parseJson(bytes: Uint8Array): { value: unknown; fieldCount: number } {
-  announceAllocation(bytes.length);
+  announceAllocation(PARSED_COPIES * bytes.length);
   try {
     const text = UTF8.decode(bytes);
     const tokens = text.replaceAll(/\\./gs, '').replaceAll(/"[^"]*"?|[^"[{,:]+/g, '');
