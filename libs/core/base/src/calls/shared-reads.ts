@@ -41,6 +41,11 @@ export class SharedReads<Reader extends SharingReader<Reader>> {
     this.#run = run;
   }
 
+  /** Reports whether a new read of the group would start at once. */
+  hasSlot(groupName: string): boolean {
+    return (this.#groups.get(groupName)?.running ?? 0) < this.#slots;
+  }
+
   /** Readers with the same two names must have equal requests and equal credentials. */
   join(reader: Reader, groupName: string, name = ''): void {
     let group = this.#groups.get(groupName);

@@ -5,7 +5,7 @@
  * reading early. Otherwise the source keeps its memory.
  */
 import { assertLe } from '../assert.js';
-import { concatBytes } from '../bytes.js';
+import { allocateBytes } from '../large-allocations.js';
 import { ChunkedMessage } from './chunked-message.js';
 import type { StatusCode } from './status.js';
 
@@ -55,10 +55,11 @@ export class StreamedMessage extends ChunkedMessage {
 
   /** Reads the whole message into memory, for a receiver that cannot forward it in parts. */
   collect(done: (bytes: Uint8Array) => void, failed: MessageSink['failed']): void {
-    const chunks: Uint8Array[] = [];
+    const bytes = allocateBytes(this.available + this.#missing);
     const readable = (): void => {
-      chunks.push(this.join());
-      if (this.#missing === 0) done(concatBytes(chunks));
+      const { available } = this;
+      this.take(bytes, bytes.length - this.#missing - available, available);
+      if (this.#missing === 0) done(bytes);
     };
     this.open({ readable, failed });
     readable();

@@ -37,7 +37,7 @@ const ORIGIN = /^https?:\/\/[^/]*/i;
 
 /** An HTTP `request` that is exempt starts at once. If only its `calls` are, it waits in the queue for input. */
 export function httpExemption(method = '', url = ''): 'request' | 'calls' | 'none' {
-  const line = `${method} ${url.replace(ORIGIN, '')}`;
+  const line = `${method} ${url.startsWith('/') ? url : url.replace(ORIGIN, '')}`;
   if (RENEWALS_AND_MONITORING.test(line)) return 'request';
   return EVENT_STREAMS.test(line) ? 'calls' : 'none';
 }

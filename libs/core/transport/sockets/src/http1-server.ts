@@ -12,7 +12,7 @@ import { Socket } from 'node:net';
 
 import { timerMs } from '@conclave/base';
 import { type InputScheduler, httpExemption } from '@conclave/overload';
-import { addressOf } from './peer-identity.js';
+import { identityOf } from './peer-identity.js';
 
 export interface Http1Limits {
   /** The size of the request line and headers. Larger requests get 431. */
@@ -48,6 +48,8 @@ interface Exchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
 }
+
+const ignore = (): void => undefined;
 
 const errorResponse = (status: string): string =>
   `HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\n` +
@@ -137,11 +139,14 @@ export class Http1Server {
     };
   }
 
-  /** Restarts the timer that destroys the socket. 0 disables it. */
+  /** Restarts the timer that destroys the socket unless it has a request then. 0 disables it. */
   #setTimeout(socket: Duplex, ms: number): void {
-    const timed = socket as Duplex & { timeoutTimer?: NodeJS.Timeout };
+    const timed = socket as Duplex & { timeoutTimer?: NodeJS.Timeout; timeoutMs?: number };
+    if (timed.timeoutMs === ms) return void timed.timeoutTimer?.refresh();
     clearTimeout(timed.timeoutTimer);
-    if (ms > 0) timed.timeoutTimer = setTimeout(() => socket.destroy(), timerMs(ms)).unref();
+    timed.timeoutMs = ms;
+    const expire = (): void => void (this.#connections.get(socket)?.length || socket.destroy());
+    timed.timeoutTimer = ms > 0 ? setTimeout(expire, timerMs(ms)).unref() : undefined;
   }
 
   #onRequest(request: IncomingMessage, response: ServerResponse): void {
@@ -151,15 +156,14 @@ export class Http1Server {
       socket.destroy();
       return;
     }
-    request.on('error', () => undefined);
-    response.on('error', () => undefined);
-    response.once('close', () => this.#onResponseClosed(socket));
+    request.on('error', ignore);
+    response.on('error', ignore);
+    response.on('close', () => this.#onResponseClosed(socket));
     requests.push({ request, response });
     if (requests.length === 1) this.#handle(socket, { request, response });
   }
 
   #handle(socket: Duplex, { request, response }: Exchange): void {
-    this.#setTimeout(socket, 0);
     const start = (): void => {
       if (request.destroyed) return void socket.destroy();
       if (this.#isShuttingDown) response.setHeader('connection', 'close');
@@ -172,7 +176,7 @@ export class Http1Server {
       response.once('close', input.exemptStarted());
       return start();
     }
-    input.submit(addressOf(socket), 'request', {
+    input.submit(identityOf(socket).address, 'request', {
       run: start,
       drop: () => void socket.destroy(),
       hasLeft: () => request.destroyed,

@@ -24,6 +24,7 @@ export function identify(socket: Socket, identity: PeerIdentity): void {
 
 /** Includes the certificate's names only if the listener verified it. */
 export function identityOf(socket: Socket): PeerIdentity {
-  const known = (socket as Socket & { [IDENTITY]?: PeerIdentity })[IDENTITY];
-  return known ?? peerAt(addressOf(socket));
+  return ((socket as Socket & { [IDENTITY]?: PeerIdentity })[IDENTITY] ??= peerAt(
+    addressOf(socket),
+  ));
 }

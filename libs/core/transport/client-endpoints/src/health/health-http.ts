@@ -88,6 +88,7 @@ export class HealthHttp {
 
   /** Whether `path` is `/livez`, `/readyz` or one of their checks. */
   isCheckPath(path: string): boolean {
+    if (!/^\/(?:livez|readyz)/.test(path)) return false;
     const [, group = '', check, more] = path.split('/');
     if (!this.#isGroup(group) || more !== undefined) return false;
     return check === undefined || this.#groups[group].has(check);

@@ -32,6 +32,8 @@ export class HostCheck {
   readonly #isAuthEnabled: () => boolean;
   /** The ports of the listeners that are bound to one address. */
   readonly #boundPorts = new Set<number>();
+  /** Most requests have the same header. */
+  #lastOwnHost: string | null = null;
 
   constructor(options: HostCheckOptions, isAuthEnabled: () => boolean) {
     const { hostWhitelist, hostAliases = [], name = '', advertiseClientURLs = [] } = options;
@@ -51,14 +53,14 @@ export class HostCheck {
 
   /** Returns the text that rejects the request, or null. */
   check({ headers, socket, url = '' }: IncomingMessage): string | null {
+    if (headers.host === this.#lastOwnHost) return null;
     const name = hostName(headers.host ?? '');
     if (this.#whitelist.size > 0)
       return this.#whitelist.has('*') || this.#whitelist.has(name) ? null : notListed(name);
+    const isOwn = this.#isOwn(canonicalName(name));
+    if (isOwn) this.#lastOwnHost = headers.host ?? null;
     const isAllowed =
-      this.#isOwn(canonicalName(name)) ||
-      !this.#isChecked(socket) ||
-      MONITORING_ROUTE.test(url) ||
-      this.#isAuthEnabled();
+      isOwn || !this.#isChecked(socket) || MONITORING_ROUTE.test(url) || this.#isAuthEnabled();
     return isAllowed ? null : notOwn(name);
   }
 

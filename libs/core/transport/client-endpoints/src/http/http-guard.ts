@@ -107,7 +107,10 @@ export class HttpGuard {
       const body = `${jsonText({ code: 'origin-not-allowed', message })}\n`;
       return sendBody(response, 403, 'application/json', body);
     }
-    this.#addCorsHeaders(request.headers.origin ?? '', response);
+    const { origin } = request.headers;
+    // etcd sends these headers to programs too. They would be a large part of a small response under `/api/`.
+    if (origin !== undefined || !request.url?.startsWith('/api/'))
+      this.#addCorsHeaders(origin ?? '', response);
     if (request.method === 'OPTIONS') response.setHeader('Content-Length', 0).end();
     else serve(request, response);
   }

@@ -58,14 +58,16 @@ export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): 
   }
 
   function route(request: IncomingMessage, response: ServerResponse, target: HttpTarget): boolean {
-    const { path, query } = target;
+    const { path, rawQuery } = target;
     if (path === '/metrics') {
       metrics(response);
     } else if (path === '/health') {
-      if (onlyMethods(request, response, GET)) health.health(query, response);
+      if (onlyMethods(request, response, GET))
+        health.health(new URLSearchParams(rawQuery), response);
       else probe.log('warn', '/health error', { 'status-code': 405 });
     } else if (health.isCheckPath(path)) {
-      if (onlyMethods(request, response, GET)) health.checks(path, query, response);
+      if (onlyMethods(request, response, GET))
+        health.checks(path, new URLSearchParams(rawQuery), response);
     } else if (path === '/version' && !metricsOnly) {
       if (onlyMethods(request, response, GET))
         sendBody(response, 200, JSON_TYPE, versionsJson(view));
@@ -84,7 +86,7 @@ export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): 
       return;
     }
     const clean = cleanPath(target.path);
-    if (target.path !== '*' && clean !== target.path) {
+    if (clean !== target.path) {
       if ([target.path, clean].some((path) => rejectRedirect?.(request, response, path))) return;
       redirect(request, response, `${encodeURI(clean)}${target.rawQuery}`);
       return;
@@ -99,7 +101,6 @@ export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): 
 export interface HttpTarget {
   /** Percent-decoded. */
   readonly path: string;
-  readonly query: URLSearchParams;
   /** As received, including the `?`. Empty if there is no query. */
   readonly rawQuery: string;
 }
@@ -108,14 +109,13 @@ const ORIGIN_PREFIX = /^https?:\/\/[^/?#]*/i;
 
 /** Returns null if the target is not a path or cannot be decoded. */
 function parseTarget(target: string): HttpTarget | null {
-  const local = target.replace(ORIGIN_PREFIX, '');
+  const local = target.startsWith('/') ? target : target.replace(ORIGIN_PREFIX, '');
   const mark = local.indexOf('?');
   const rawPath = mark < 0 ? local : local.slice(0, mark);
   const rawQuery = mark < 0 ? '' : local.slice(mark);
   if (!rawPath.startsWith('/') && rawPath !== '*') return null;
   try {
-    const path = decodeURIComponent(rawPath);
-    return { path, query: new URLSearchParams(rawQuery), rawQuery };
+    return { path: rawPath.includes('%') ? decodeURIComponent(rawPath) : rawPath, rawQuery };
   } catch {
     return null;
   }
@@ -123,6 +123,7 @@ function parseTarget(target: string): HttpTarget | null {
 
 /** Resolves `//`, `/./` and `/../`, and preserves a trailing slash. */
 function cleanPath(path: string): string {
+  if (!/\/[/.]/.test(path)) return path;
   const parts: string[] = [];
   for (const part of path.split('/')) {
     if (part === '..') parts.pop();
