@@ -3,7 +3,7 @@
  * runs bcrypt. The cache must not outlive a revocation: members reject an outdated token in calls that
  * use keys, and all other calls use `verifiedLogin`.
  */
-import { createHash } from 'node:crypto';
+import { hash as digest } from 'node:crypto';
 import { type CallHandler, EMPTY_METADATA, Status, type StatusCode } from '@conclave/base';
 import { readAuthStatus } from '@conclave/client-endpoints';
 import { type LocalCaller, callOnce } from '@conclave/sockets';
@@ -127,5 +127,5 @@ function loginStatus(code: StatusCode, message: string): StatusCode {
 }
 
 function hashOf(text: string): string {
-  return createHash('sha256').update(text).digest('base64');
+  return digest('sha256', text, 'base64');
 }

@@ -2,17 +2,20 @@
 import type { IncomingMessage } from 'node:http';
 import {
   type CallHandler,
+  EMPTY_METADATA,
+  type Metadata,
   Status,
   type StreamedMessage,
   TraceMetadata,
   WRITE_ID,
   assertDefined,
+  hostOf,
 } from '@conclave/base';
 import { type LocalCaller, callOnce, identityOf } from '@conclave/sockets';
 import type { MethodDescriptor } from '@conclave/wire';
 import { type PasswordLogins, basicCredentials } from '../password-logins.js';
 import { ApiError, callError, hasCode } from './api-error.js';
-import { Cancellation } from './cancellation.js';
+import { CANCELED, Cancellation } from './cancellation.js';
 
 export interface CallerPorts {
   /** The gRPC handlers by service name. */
@@ -42,21 +45,31 @@ const ATTEMPTS_MAX = 3;
 
 export class ApiCaller {
   /** Canceled when the client disconnects. */
-  readonly cancellation = new Cancellation();
+  readonly cancellation: Cancellation;
   readonly #ports: CallerPorts;
   readonly #basic: string | null;
   #identity: LocalCaller;
   /** The token for `#basic`, or null before the login. */
   #token: string | null = null;
 
-  constructor(ports: CallerPorts, request: IncomingMessage, route: string, isUrgent = false) {
+  constructor(
+    ports: CallerPorts,
+    request: IncomingMessage,
+    route: string,
+    isUrgent = false,
+    cancellation = new Cancellation(),
+  ) {
+    this.cancellation = cancellation;
     this.#ports = ports;
     this.#basic = basicCredentials(request.headers.authorization);
-    const metadata = new Map<string, string>();
+    let metadata: Metadata = EMPTY_METADATA;
     for (const name of FORWARDED_HEADERS) {
       const value = request.headers[name];
       if (typeof value !== 'string') continue;
-      metadata.set(name, name === AUTHORIZATION ? value.replace(BEARER, '') : value);
+      metadata = new Map(metadata).set(
+        name,
+        name === AUTHORIZATION ? value.replace(BEARER, '') : value,
+      );
     }
     const http = { method: request.method ?? '', route };
     this.#identity = { metadata, peer: identityOf(request.socket), http, isUrgent };
@@ -70,7 +83,7 @@ export class ApiCaller {
 
   /** The client's address without its port. */
   get host(): string {
-    return this.#identity.peer.address.replace(/:\d+$/, '');
+    return hostOf(this.#identity.peer.address);
   }
 
   handlerOf({ service }: Pick<MethodDescriptor, 'service'>): CallHandler {
@@ -80,6 +93,10 @@ export class ApiCaller {
   /** Returns the identity of the last call, with additional metadata. */
   identityWith(name: string, value: string): LocalCaller {
     return { ...this.#identity, metadata: new Map(this.#identity.metadata).set(name, value) };
+  }
+
+  get needsLogin(): boolean {
+    return this.#basic !== null && this.#token === null;
   }
 
   /** Exchanges a password for a token, unless there is none or that has been done. */
@@ -94,18 +111,22 @@ export class ApiCaller {
   }
 
   /** Resolves with the first response. If a cached token is rejected, it logs in again. */
-  async call<Request, Response>(
+  call<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     fields: Partial<Request>,
     options: CallOptions<Response> = {},
   ): Promise<Response> {
     const request = method.request.encode(method.request.create(fields));
     const basic = this.#basic;
-    if (basic === null) return this.#send(method, request, options);
+    const attempt = (): Promise<Response> => this.#send(method, request, options);
+    return basic === null ? attempt() : this.#withLogin(basic, attempt);
+  }
+
+  async #withLogin<Response>(basic: string, call: () => Promise<Response>): Promise<Response> {
     for (let attempt = 1; ; attempt++) {
-      await this.login();
+      if (this.needsLogin) await this.login();
       try {
-        return await this.#send(method, request, options);
+        return await call();
       } catch (error) {
         if (!hasCode(error, 'unauthenticated')) throw error;
         this.#ports.logins.evict(basic, this.#token ?? '');
@@ -157,22 +178,27 @@ function send<Request, Response>(
   readStreamed?: CallOptions<Response>['readStreamed'],
   cancellation?: Cancellation | null,
 ): Promise<Response> {
-  cancellation?.throwIfCanceled();
-  let cancel!: () => void;
-  const response = new Promise<Response>((resolve, reject) => {
-    cancel = callOnce(
+  if (cancellation?.isCanceled) return Promise.reject(CANCELED);
+  return new Promise<Response>((resolve, reject) => {
+    const stop = (): void => cancel();
+    cancellation?.on(stop);
+    const cancel = callOnce(
       handler,
       method.path,
       request,
       timeoutMs,
       (code, message, bytes) => {
+        cancellation?.off(stop);
         if (code !== Status.OK) reject(callError(code, message));
         else if (bytes !== null) resolve(method.response.decode(bytes));
         else reject(new ApiError('unavailable', 'the call ended without a response'));
       },
       identity,
-      readStreamed && ((message) => resolve(readStreamed(message))),
+      readStreamed &&
+        ((message) => {
+          cancellation?.off(stop);
+          resolve(readStreamed(message));
+        }),
     );
   });
-  return cancellation?.during(response, cancel) ?? response;
 }

@@ -5,25 +5,26 @@ import { ApiError } from './api-error.js';
 export const CANCELED = new ApiError('unavailable', 'the client has disconnected');
 
 export class Cancellation {
-  #isCanceled = false;
-  readonly #listeners = new Set<() => void>();
+  isCanceled = false;
+  /** A request has few calls at a time. */
+  readonly #listeners: (() => void)[] = [];
 
   cancel(): void {
-    this.#isCanceled = true;
-    for (const listener of this.#listeners) listener();
+    this.isCanceled = true;
+    for (let stop = this.#listeners.shift(); stop; stop = this.#listeners.shift()) stop();
   }
 
   throwIfCanceled(): void {
-    if (this.#isCanceled) throw CANCELED;
+    if (this.isCanceled) throw CANCELED;
   }
 
-  /** Returns the result of `work`, and calls `stop` if `cancel` is called before then. */
-  async during<T>(work: Promise<T>, stop: () => void): Promise<T> {
-    this.#listeners.add(stop);
-    try {
-      return await work;
-    } finally {
-      this.#listeners.delete(stop);
-    }
+  on(stop: () => void): void {
+    this.#listeners.push(stop);
+  }
+
+  off(stop: () => void): void {
+    const listeners = this.#listeners;
+    const at = listeners.indexOf(stop);
+    if (at >= 0) listeners.splice(at, 1);
   }
 }

@@ -9,7 +9,7 @@ import { CacheMap } from '@conclave/memory';
 import { isSameTimeline } from '@conclave/sdk/same-timeline';
 import { EventType, type KeyValue, WatchResponse } from '@conclave/wire';
 import { ApiError, callError } from './api-error.js';
-import { deletionJson, entryJson } from './entry-json.js';
+import { JsonWriter } from './json-writer.js';
 import type { KeySelection, Position } from './key-selection.js';
 
 /** What a subscriber has received. */
@@ -31,8 +31,8 @@ export type WatchUpdate =
 /** Its ID replaces the client's last one, so a stream that breaks during the state starts it again. */
 export const RESET_EVENT = 'event: reset\nid: reset\ndata: {}\n\n';
 
-export function putEvent(entry: KeyValue): string {
-  return `event: put\ndata: ${entryJson(entry)}\n\n`;
+export function writePutEvent(events: JsonWriter, entry: KeyValue): void {
+  events.ascii('event: put\ndata: ').entry(entry).ascii('\n\n');
 }
 
 export function positionEvent(
@@ -98,23 +98,23 @@ function updateOf(selection: KeySelection, cursor: Cursor, response: WatchRespon
     if (isProgress) position = { ...position, revision };
     return { type: 'progress', cursor: { ...cursor, position } };
   }
-  let text = '';
+  const entries = response.events.map(({ kv }) => assertDefined(kv, 'an event has a key'));
+  const events = new JsonWriter(entries);
   const completeRevision = (): void => {
     position = { ...position, revision: partialRevision };
-    text += positionEvent('sync', selection, position);
+    events.ascii(positionEvent('sync', selection, position));
     partialRevision = partialEvents = 0;
   };
-  for (const { type, kv } of response.events) {
-    const entry = assertDefined(kv, 'an event has a key');
+  for (const [i, entry] of entries.entries()) {
     if (partialRevision !== 0 && partialRevision !== entry.modRevision) completeRevision();
     partialRevision = entry.modRevision;
     partialEvents++;
-    const isPut = type === EventType.PUT;
-    text += isPut ? putEvent(entry) : `event: delete\ndata: ${deletionJson(entry)}\n\n`;
+    if (response.events[i]?.type === EventType.PUT) writePutEvent(events, entry);
+    else events.ascii('event: delete\ndata: ').deletion(entry).ascii('\n\n');
   }
   if (!response.fragment) completeRevision();
   const next = { position, partialRevision, partialEvents };
-  return { type: 'changes', cursor: next, events: Buffer.from(text) };
+  return { type: 'changes', cursor: next, events: events.finish() };
 }
 
 /** The reason may be a status in Go's format. */

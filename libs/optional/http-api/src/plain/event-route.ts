@@ -12,8 +12,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdError } from '@conclave/wire';
 import { ApiError, hasCode } from './api-error.js';
 import type { ApiRequest } from './api-request.js';
-import { RESET_EVENT, positionEvent, putEvent } from './event-encoder.js';
+import { RESET_EVENT, positionEvent, writePutEvent } from './event-encoder.js';
 import type { Exchange } from './exchange.js';
+import { JsonWriter } from './json-writer.js';
 import { KeySelection, type Position } from './key-selection.js';
 import type { Page, PageStart } from './page-reader.js';
 import { PAGE_KEYS_MAX } from './plain-limits.js';
@@ -52,11 +53,8 @@ async function sendState(request: ApiRequest, selection: KeySelection): Promise<
   try {
     while (!exchange.isStopped) {
       const page: Page = await pages.read(caller, selection, start, PAGE_KEYS_MAX);
-      const { position, entries, next } = page;
-      const opening = start === null ? RESET_EVENT : '';
-      const closing = next === null ? positionEvent('sync', selection, position) : '';
-      page.events ??= Buffer.from(opening + entries.map(putEvent).join('') + closing);
-      await sendAndDrain(exchange, page.events);
+      const { position, next } = page;
+      await sendAndDrain(exchange, (page.events ??= pageEvents(page, selection, start === null)));
       if (next === null) return position;
       start = next;
     }
@@ -66,10 +64,20 @@ async function sendState(request: ApiRequest, selection: KeySelection): Promise<
   return null;
 }
 
+function pageEvents(
+  { position, entries, next }: Page,
+  selection: KeySelection,
+  isFirst: boolean,
+): Buffer {
+  const events = new JsonWriter(entries).ascii(isFirst ? RESET_EVENT : '');
+  for (const entry of entries) writePutEvent(events, entry);
+  return events.ascii(next === null ? positionEvent('sync', selection, position) : '').finish();
+}
+
 function sendAndDrain(exchange: Exchange, events: Buffer): Promise<void> {
   const hasCredit = exchange.send(events);
   return new Promise((resolve) => {
     if (hasCredit || exchange.isStopped) resolve();
-    else exchange.listener = { stop: resolve, drained: resolve };
+    else exchange.listen({ stop: resolve, drained: resolve });
   });
 }

@@ -2,12 +2,17 @@
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { HttpOutput } from '../http-output.js';
 import { type ApiError, ERROR_STATUS, isTemporary } from './api-error.js';
+import { Cancellation } from './cancellation.js';
 import type { PlainLimits } from './plain-limits.js';
 
 export interface ExchangeHost {
   readonly limits: PlainLimits;
   /** Calls `exchange.flush` soon. */
   scheduleFlush(exchange: Exchange): void;
+  readonly isStopping: boolean;
+  opened(): void;
+  /** Calls `exchange.tick` and `exchange.stop` from now on. */
+  track(exchange: Exchange): void;
   closed(exchange: Exchange): void;
 }
 
@@ -26,13 +31,13 @@ export const JSON_TYPE = 'application/json';
 const SINGLE_WRITE_BYTES_MAX = 64 * 1024;
 
 export class Exchange {
-  listener: ExchangeListener | null = null;
-  /** True once the client has disconnected or the server is stopping. */
-  isStopped = false;
+  /** Canceled when the client disconnects. */
+  readonly cancellation = new Cancellation();
   /** If set, a temporary failure is an `error` event even before the stream has begun. */
   streamsOutages = false;
   readonly #response: ServerResponse;
   readonly #host: ExchangeHost;
+  #listener: ExchangeListener | null = null;
   #output: HttpOutput | null = null;
   /** The events that wait for `flush`. Their buffers may be shared with other streams. */
   #pending: Buffer[] = [];
@@ -44,7 +49,9 @@ export class Exchange {
   constructor(response: ServerResponse, host: ExchangeHost) {
     this.#response = response;
     this.#host = host;
+    host.opened();
     response.on('close', () => {
+      this.cancellation.cancel();
       this.#output?.clear();
       this.#pending = [];
       host.closed(this);
@@ -52,9 +59,18 @@ export class Exchange {
     });
   }
 
+  /** True once the client has disconnected or the server is stopping. */
+  get isStopped(): boolean {
+    return this.cancellation.isCanceled || this.#host.isStopping;
+  }
+
+  listen(listener: ExchangeListener | null): void {
+    this.#listener = listener;
+    this.#track();
+  }
+
   stop(): void {
-    this.isStopped = true;
-    this.listener?.stop();
+    this.#listener?.stop();
   }
 
   disconnect(): void {
@@ -120,7 +136,7 @@ export class Exchange {
   tick(): number {
     const bytes = this.#output?.bytes ?? 0;
     if (bytes > 0) return this.#backlogTicks++ > 0 ? bytes : 0;
-    if (++this.#quietTicks >= this.#host.limits.heartbeatTicks) this.listener?.idle?.();
+    if (++this.#quietTicks >= this.#host.limits.heartbeatTicks) this.#listener?.idle?.();
     return 0;
   }
 
@@ -135,7 +151,12 @@ export class Exchange {
     this.#response.writeHead(status, headers);
   }
 
+  #track(): void {
+    if (!this.cancellation.isCanceled) this.#host.track(this);
+  }
+
   #openOutput(): HttpOutput {
+    this.#track();
     const { stalledMs } = this.#host.limits;
     return (this.#output = new HttpOutput(this.#response, stalledMs, () => this.#onFlushed()));
   }
@@ -144,6 +165,6 @@ export class Exchange {
     if (this.#output?.bytes === 0) this.#backlogTicks = 0;
     if (!this.#isDrainWanted || this.#backlogBytes > this.#host.limits.creditBytes / 2) return;
     this.#isDrainWanted = false;
-    this.listener?.drained();
+    this.#listener?.drained();
   }
 }

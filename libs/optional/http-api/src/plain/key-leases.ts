@@ -19,6 +19,9 @@ import { ApiError, hasCode, isTemporary } from './api-error.js';
 import { CLEANED_KEYS_MAX, type PlainLimits } from './plain-limits.js';
 
 const ATTEMPTS_MAX = 4;
+/** The writes of this time share one read of their previous leases, up to this many keys. */
+const BATCH_MS = 20;
+const BATCH_KEYS_MAX = 100;
 
 export type KeyRange = Pick<RangeRequest, 'key' | 'rangeEnd'>;
 
@@ -28,18 +31,34 @@ export function leaseIdOf(key: Uint8Array, ttl: number, writeId: string | null):
   return keyLeaseId(key, `${source.toLowerCase()} ${ttl} `);
 }
 
-/** Returns the leases that this API has granted for the keys. Revision 0 is the current one. */
-export async function readKeyLeases(
-  caller: ApiCaller,
-  ranges: readonly KeyRange[],
-  revision = 0,
-): Promise<bigint[]> {
-  const options = { revision, serializable: revision > 0, keysOnly: true };
+/** The keys of one write, and the revision before it. 0 is the current one. */
+interface Replacement {
+  readonly caller: ApiCaller;
+  readonly keys: readonly KeyRange[];
+  readonly revision: number;
+}
+
+/** Returns the leases that this API has granted for the keys of each write. It makes one read for all. */
+export async function readKeyLeases(writes: readonly Replacement[]): Promise<bigint[][]> {
+  const ranges = writes.flatMap(({ keys, revision }) => keys.map((one) => ({ ...one, revision })));
   const prefixes = ranges.filter(({ rangeEnd }) => rangeEnd.length > 0).length;
   const limit = prefixes && Math.ceil(CLEANED_KEYS_MAX / prefixes);
-  const reads = ranges.map((range) => RangeRequest.create({ ...range, ...options, limit }));
-  const kvs = (await readAll(caller, reads)).flatMap((response) => response.kvs);
-  return kvs.filter(isKeyLease).map(({ lease }) => lease);
+  const reads = ranges.map(({ key, rangeEnd, revision }) =>
+    RangeRequest.create({
+      key,
+      rangeEnd,
+      revision,
+      limit,
+      serializable: revision > 0,
+      keysOnly: true,
+    }),
+  );
+  const found = writes[0] ? await readAll(writes[0].caller, reads) : [];
+  return writes.map(({ keys }) =>
+    found
+      .splice(0, keys.length)
+      .flatMap(({ kvs }) => kvs.filter(isKeyLease).map(({ lease }) => lease)),
+  );
 }
 
 /** A single range is cheaper than a transaction. */
@@ -57,22 +76,25 @@ export class KeyLeases {
   /** By lease or revision, oldest first. */
   readonly #delayed = new Map<bigint | number, { readonly timer: NodeJS.Timeout; start(): void }>();
   readonly #running = new Set<Promise<void>>();
+  readonly #batch: Replacement[] = [];
+  #batchKeys = 0;
+  #batchTimer: NodeJS.Timeout | undefined;
+  #isStopping = false;
 
   constructor(limits: PlainLimits) {
     this.#limits = limits;
   }
 
-  /** Removes the leases that the keys had before the write at `revision`. */
-  async releasePrevious(
-    caller: ApiCaller,
-    keys: readonly KeyRange[],
-    revision: number,
-  ): Promise<void> {
+  /** Soon removes the leases that the keys had before the write at `revision`. Most keys have none. */
+  releasePrevious(caller: ApiCaller, keys: readonly KeyRange[], revision: number): void {
     if (keys.length === 0) return;
-    await this.#run(revision, async () => {
-      for (const lease of await readKeyLeases(caller, keys, revision - 1))
-        await revokeIfEmpty(caller, lease);
-    });
+    // A prefix is read alone, so that it does not share its limit with those of other writes.
+    const isAlone = keys.some(({ rangeEnd }) => rangeEnd.length > 0);
+    if (isAlone || this.#batchKeys + keys.length > BATCH_KEYS_MAX) this.#flush();
+    this.#batch.push({ caller, keys, revision: revision - 1 });
+    this.#batchKeys += keys.length;
+    if (isAlone || this.#isStopping) this.#flush();
+    else this.#batchTimer ??= setTimeout(() => this.#flush(), BATCH_MS).unref();
   }
 
   /** Removes the lease of a write, unless some attempt has attached the key. */
@@ -93,9 +115,19 @@ export class KeyLeases {
 
   /** Waits for the running cleanups. Their clients may repeat the other writes elsewhere. */
   stop(graceMs: number, done: () => void): void {
+    this.#isStopping = true;
+    this.#flush();
     for (const name of this.#delayed.keys()) this.retain(name);
     const expired = new Promise((resolve) => setTimeout(resolve, graceMs).unref());
     void Promise.race([Promise.all(this.#running), expired]).then(done);
+  }
+
+  #flush(): void {
+    clearTimeout(this.#batchTimer);
+    this.#batchTimer = undefined;
+    this.#batchKeys = 0;
+    const writes = this.#batch.splice(0);
+    if (writes[0]) void this.#run(writes[0].revision, () => revokePrevious(writes));
   }
 
   /**
@@ -140,6 +172,24 @@ export class KeyLeases {
     const [oldest] = this.#delayed.values();
     if (this.#delayed.size > cleanupsMax) oldest?.start();
   }
+}
+
+async function revokePrevious(writes: readonly Replacement[]): Promise<void> {
+  const leases = await readKeyLeases(writes).catch((error: unknown) => {
+    // One revision may be compacted, or `--max-txn-ops` may be low.
+    if (writes.length > 1 && error instanceof ApiError && !isTemporary(error)) return null;
+    throw error;
+  });
+  const results = await Promise.allSettled(
+    writes.map(async (write, i) => {
+      if (leases === null) return revokePrevious([write]);
+      for (const lease of leases[i] ?? []) await revokeIfEmpty(write.caller, lease);
+    }),
+  );
+  // One client's lack of permission must not hide a failure that a repetition would repair.
+  const errors = results.flatMap((one) => (one.status === 'rejected' ? [one.reason as Error] : []));
+  const error = errors.find((one) => !(one instanceof ApiError) || isTemporary(one));
+  if (error !== undefined) throw error;
 }
 
 /** An etcd client may have attached other keys. */

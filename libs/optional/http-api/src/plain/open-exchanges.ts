@@ -14,33 +14,36 @@ const WRITE_COST_BYTES = 16 * 1024;
 
 export class OpenExchanges implements ExchangeHost {
   readonly limits: PlainLimits;
+  /** The exchanges that have not closed. */
+  size = 0;
+  isStopping = false;
+  /** Only those that wait or stream, because a long-lived set keeps its former members alive for a while. */
   readonly #open = new Set<Exchange>();
   readonly #unflushed = new Fifo<Exchange>();
   #isFlushScheduled = false;
   #ticker: NodeJS.Timeout | null = null;
-  #isStopping = false;
 
   constructor(limits: PlainLimits) {
     this.limits = limits;
   }
 
-  get size(): number {
-    return this.#open.size;
-  }
-
-  add(exchange: Exchange): void {
+  track(exchange: Exchange): void {
     this.#open.add(exchange);
     this.#ticker ??= setInterval(() => this.#tick(), this.limits.tickMs).unref();
-    if (this.#isStopping) exchange.stop();
+  }
+
+  opened(): void {
+    this.size++;
   }
 
   closed(exchange: Exchange): void {
+    this.size--;
     this.#open.delete(exchange);
   }
 
   /** Ends all streams and waits, so that their clients move to another server without delay. */
   stop(): void {
-    this.#isStopping = true;
+    this.isStopping = true;
     for (const exchange of this.#open) exchange.stop();
   }
 

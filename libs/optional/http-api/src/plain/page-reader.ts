@@ -171,6 +171,9 @@ function firstKeys(kvs: readonly KeyValue[], bytesMax: number): readonly KeyValu
 /** Decodes a large response up to the key that reaches `bytesMax`, and cancels the rest. */
 function readFirstKeys(message: StreamedMessage, bytesMax: number): Promise<RangeResponse> {
   return new Promise((resolve, reject) => {
+    const failed = (code: StatusCode, text: string): void => reject(callError(code, text));
+    if (message.length <= bytesMax)
+      return message.collect((bytes) => resolve(RangeResponse.decode(bytes)), failed);
     const reader = new FieldReader(message);
     const fields: Uint8Array[] = [];
     const decode = (): RangeResponse => RangeResponse.decode(concatBytes(fields));
@@ -187,7 +190,6 @@ function readFirstKeys(message: StreamedMessage, bytesMax: number): Promise<Rang
       }
       resolve(decode());
     };
-    const failed = (code: StatusCode, text: string): void => reject(callError(code, text));
     message.open({ readable, failed });
     readable();
   });

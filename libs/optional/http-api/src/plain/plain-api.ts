@@ -164,9 +164,8 @@ class PlainApi {
   }
 
   handle(message: IncomingMessage, response: ServerResponse, path: string): boolean {
-    if (!`${path}/`.startsWith(BASE)) return false;
+    if (!path.startsWith(BASE) && path !== '/api') return false;
     const exchange = new Exchange(response, this.exchanges);
-    this.exchanges.add(exchange);
     this.#serve(message, response, exchange).catch((error: unknown) => {
       if (!(error instanceof ApiError)) throw error;
       exchange.fail(error);
@@ -201,8 +200,13 @@ class PlainApi {
     const bytes = isSubscriber ? subscriberBytes(message) : 0;
     this.#checkCapacity(bytes);
     const isUrgent = httpExemption(message.method, message.url) !== 'none';
-    const caller = new ApiCaller(this.#callerPorts, message, route.path, isUrgent);
-    response.on('close', () => caller.cancellation.cancel());
+    const caller = new ApiCaller(
+      this.#callerPorts,
+      message,
+      route.path,
+      isUrgent,
+      exchange.cancellation,
+    );
     this.#requests += Number(!isSubscriber);
     this.#subscriberBytes += bytes;
     try {

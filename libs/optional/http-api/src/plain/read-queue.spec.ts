@@ -71,7 +71,8 @@ test('a read starts and continues only while it has a client', async () => {
       mustComplete: false,
       run(cancellation) {
         events.push(`start ${name}`);
-        return cancellation.during(new Promise(() => {}), () => events.push(`cancel ${name}`));
+        cancellation.on(() => events.push(`cancel ${name}`));
+        return new Promise(() => {});
       },
     });
     return () => {

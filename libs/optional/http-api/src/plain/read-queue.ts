@@ -19,7 +19,10 @@ export interface QueuedRead<T> {
 interface Waiter<T> extends SharingReader<Waiter<T>> {
   readonly read: QueuedRead<T>;
   readonly deadlineMs: number;
-  resolve(result: Promise<T>): void;
+  readonly cancellation: Cancellation;
+  readonly leave: () => void;
+  readonly resolve: (result: T) => void;
+  readonly reject: (error: unknown) => void;
 }
 
 export class ReadQueue<T> {
@@ -29,39 +32,56 @@ export class ReadQueue<T> {
   constructor(limits: PlainLimits) {
     this.#limits = limits;
     this.#reads = new SharedReads(limits.readsMax, (shared) => {
-      const result = this.#run(shared);
-      const finish = (): void => {
-        for (const waiter of this.#reads.finish(shared)) waiter.resolve(result);
-      };
-      result.then(finish, finish);
+      this.#run(shared).then(
+        (result) => this.#finish(shared).forEach(({ resolve }) => resolve(result)),
+        (error: unknown) => this.#finish(shared).forEach(({ reject }) => reject(error)),
+      );
     });
   }
 
-  async read(caller: ApiCaller, read: QueuedRead<T>): Promise<T> {
+  read(caller: ApiCaller, read: QueuedRead<T>): Promise<T> {
     // A wrong password must not occupy a slot while it is checked.
-    await caller.login();
-    caller.cancellation.throwIfCanceled();
-    const waitMs = read.mustComplete ? Infinity : this.#limits.requestTimeoutMs;
-    let waiter!: Waiter<T>;
-    const result = new Promise<T>((resolve) => {
-      const deadlineMs = performance.now() + waitMs;
-      waiter = { read, deadlineMs, clientHost: caller.host, resolve, sharedRead: null };
-    });
-    this.#reads.join(waiter, read.group, caller.credentials + read.name);
-    return caller.cancellation.during(result, () => {
-      if (waiter.sharedRead === null) return;
-      this.#reads.leave(waiter);
-      waiter.resolve(Promise.reject(CANCELED));
+    if (caller.needsLogin) return caller.login().then(() => this.read(caller, read));
+    const { cancellation } = caller;
+    return new Promise<T>((resolve, reject) => {
+      cancellation.throwIfCanceled();
+      const leave = (): void => {
+        this.#reads.leave(waiter);
+        reject(CANCELED);
+      };
+      // Only a read that waits can be shared, or be late.
+      const waits = !this.#reads.hasSlot(read.group);
+      const canExpire = waits && !read.mustComplete;
+      const deadlineMs = canExpire ? performance.now() + this.#limits.requestTimeoutMs : Infinity;
+      const clientHost = waits ? caller.host : '';
+      const waiter: Waiter<T> = {
+        read,
+        deadlineMs,
+        clientHost,
+        cancellation,
+        leave,
+        resolve,
+        reject,
+        sharedRead: null,
+      };
+      cancellation.on(leave);
+      this.#reads.join(waiter, read.group, waits ? caller.credentials + read.name : '');
     });
   }
 
-  async #run(shared: SharedRead<Waiter<T>>): Promise<T> {
-    const nowMs = performance.now();
-    const timely = [...shared.readers].find(({ deadlineMs }) => nowMs <= deadlineMs);
-    if (timely === undefined)
-      throw new ApiError('unavailable', 'timed out behind other reads; try again');
-    const cancellation = new Cancellation();
-    shared.cancel = () => cancellation.cancel();
-    return timely.read.run(cancellation);
+  #run(shared: SharedRead<Waiter<T>>): Promise<T> {
+    for (const { deadlineMs, read } of shared.readers) {
+      if (deadlineMs < Infinity && deadlineMs < performance.now()) continue;
+      const cancellation = new Cancellation();
+      shared.cancel = () => cancellation.cancel();
+      return read.run(cancellation);
+    }
+    return Promise.reject(new ApiError('unavailable', 'timed out behind other reads; try again'));
+  }
+
+  #finish(shared: SharedRead<Waiter<T>>): Waiter<T>[] {
+    const waiters = this.#reads.finish(shared);
+    for (const { cancellation, leave } of waiters) cancellation.off(leave);
+    return waiters;
   }
 }

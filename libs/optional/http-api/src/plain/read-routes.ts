@@ -7,8 +7,8 @@ import { type ByteString, fromByteString, toByteString } from '@conclave/base';
 import { KvService, type RangeResponse } from '@conclave/wire';
 import { ApiError, invalidValue } from './api-error.js';
 import { type ApiRequest, EVENT_ID_HEADER, FENCING_TOKEN_HEADER } from './api-request.js';
-import { entryJson, folderJson } from './entry-json.js';
 import { JSON_TYPE } from './exchange.js';
+import { JsonWriter } from './json-writer.js';
 import { KeySelection, positionOf } from './key-selection.js';
 import type { Page, PageStart } from './page-reader.js';
 import { PAGE_KEYS_MAX, WAIT_SECONDS_MAX } from './plain-limits.js';
@@ -73,10 +73,11 @@ export async function listKeys(request: ApiRequest): Promise<void> {
 }
 
 function pageJson({ position, entries, folders, next }: Page, prefix: ByteString): Buffer {
-  const fields = [`"revision":${position.revision}`, `"keys":[${entries.map(entryJson).join()}]`];
-  if (folders) fields.push(`"folders":[${folders.map(folderJson).join()}]`);
-  if (next !== null) fields.push(`"next":"${pageToken(next, prefix)}"`);
-  return Buffer.from(`{${fields.join()}}\n`);
+  const json = new JsonWriter(entries).ascii(`{"revision":${position.revision},"keys":[`);
+  entries.forEach((entry, i) => json.ascii(i > 0 ? ',' : '').entry(entry));
+  if (folders) json.ascii('],"folders":[');
+  folders?.forEach((name, i) => json.ascii(i > 0 ? ',' : '').folder(name));
+  return json.ascii(next === null ? ']}\n' : `],"next":"${pageToken(next, prefix)}"}\n`).finish();
 }
 
 /** Without a usable `after`, the client has no state that could be current, so there is no wait. */

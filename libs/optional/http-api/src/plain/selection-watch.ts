@@ -29,8 +29,9 @@ export function streamChanges(
   from: Position,
 ): Promise<void> {
   const { exchange } = request;
-  const watch = (exchange.listener = new SelectionWatch(request, selection, from, true));
-  return watch.run().finally(() => (exchange.listener = null));
+  const watch = new SelectionWatch(request, selection, from, true);
+  exchange.listen(watch);
+  return watch.run().finally(() => exchange.listen(null));
 }
 
 /** Resolves as soon as a selection may differ from its state at `from`, or after `delayMs`. */
@@ -44,11 +45,11 @@ export function waitForChange(
   const watch = new SelectionWatch(request, selection, from, false);
   const stop = (): void => watch.stop();
   const timer = setTimeout(stop, delayMs);
-  exchange.listener = { stop, drained() {} };
+  exchange.listen({ stop, drained() {} });
   return watch.run().finally(() => {
     clearTimeout(timer);
     stop();
-    exchange.listener = null;
+    exchange.listen(null);
   });
 }
 

@@ -32,7 +32,7 @@ export async function runTxn(request: ApiRequest): Promise<void> {
   const write = writeOf(request, replaced);
   const { revision } = await sendGuarded(request, write, [guardOf(conditions)], operations);
   request.exchange.respond(204, { ETag: entityTag(revision) });
-  await request.leases.releasePrevious(request.caller, replaced, revision);
+  request.leases.releasePrevious(request.caller, replaced, revision);
 }
 
 /**

@@ -85,7 +85,7 @@ export async function sendGuarded(
  * If the client disconnects, the write is therefore canceled only if it is delayed and no key has
  * such a lease.
  */
-export function sendWrite<Request, Response>(
+export async function sendWrite<Request, Response>(
   { caller, limits }: ApiRequest,
   { replaced, writeId }: Write,
   method: MethodDescriptor<Request, Response>,
@@ -96,18 +96,23 @@ export function sendWrite<Request, Response>(
   const cancellation = new Cancellation();
   const dueMs = performance.now() + limits.writeGraceMs;
   const cancel = (): void => {
-    readKeyLeases(caller, replaced).then(
-      (leases) => leases.length === 0 && cancellation.cancel(),
+    readKeyLeases([{ caller, keys: replaced, revision: 0 }]).then(
+      (leases) => leases.flat().length === 0 && cancellation.cancel(),
       // The write continues until its timeout.
       () => {},
     );
   };
   let timer: NodeJS.Timeout | undefined;
-  return caller.cancellation
-    .during(caller.call(method, fields, { writeId, cancellation }), () => {
-      timer = setTimeout(cancel, Math.max(0, dueMs - performance.now()));
-    })
-    .finally(() => clearTimeout(timer));
+  const stop = (): void => {
+    timer = setTimeout(cancel, Math.max(0, dueMs - performance.now()));
+  };
+  caller.cancellation.on(stop);
+  try {
+    return await caller.call(method, fields, { writeId, cancellation });
+  } finally {
+    caller.cancellation.off(stop);
+    clearTimeout(timer);
+  }
 }
 
 export function readBody({ response, bodies, limits }: ApiRequest): Promise<Uint8Array> {

@@ -139,7 +139,7 @@ export async function deleteKey(request: ApiRequest): Promise<void> {
   const { deleted, revision } = await remove(request, write);
   if (deleted === 0) throw keyNotFound();
   request.exchange.respond(204, {});
-  await request.leases.releasePrevious(request.caller, write.replaced, revision);
+  request.leases.releasePrevious(request.caller, write.replaced, revision);
 }
 
 async function remove(
