@@ -7,6 +7,7 @@ import { runSubcommand } from '../command.js';
 import { failover } from './failover/main.js';
 import { flood } from './flood/main.js';
 import { hosts } from './hosts/main.js';
+import { http } from './http/main.js';
 import { get } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
 import { level } from './level.js';
@@ -21,6 +22,7 @@ runSubcommand('npm run bench --', {
   hosts,
   ordinary,
   workloads,
+  http,
   report,
   recovery,
   kubernetes,

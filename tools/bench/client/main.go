@@ -6,7 +6,7 @@
 // When every endpoint serves again, it stops the load and prints "recovered". When the last request
 // has ended, it checks the stored keys and prints the result as JSON.
 //
-// service.go, workloads.go, churn.go and storm.go have the load generators of the commands with those names.
+// service.go, workloads.go, http.go, churn.go and storm.go have the load generators of the commands with those names.
 package main
 
 import (
@@ -78,6 +78,8 @@ func main() {
 		service(args[0], args[1], args[2], args[3:])
 	case "--workload":
 		runWorkload(args[0], must(time.ParseDuration(args[1])), args[2], args[3], args[4:])
+	case "--http":
+		runHTTP(args[0], args[1], int(integer(args[2])), must(time.ParseDuration(args[3])), args[4], args[5], args[6])
 	case "--churn":
 		churn(integer(args[0]), integer(args[1]), args[2], args[3], args[4:])
 	case "--storm":
