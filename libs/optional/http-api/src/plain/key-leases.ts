@@ -70,19 +70,27 @@ async function readAll(caller: ApiCaller, reads: RangeRequest[]): Promise<RangeR
 }
 
 type Cleanup = () => Promise<void>;
+/** A lease, or a batch of writes. */
+type Subject = bigint | readonly Replacement[];
 
 export class KeyLeases {
   readonly #limits: PlainLimits;
-  /** By lease or revision, oldest first. */
-  readonly #delayed = new Map<bigint | number, { readonly timer: NodeJS.Timeout; start(): void }>();
+  /** Oldest first. */
+  readonly #delayed = new Map<Subject, { readonly timer: NodeJS.Timeout; start(): void }>();
   readonly #running = new Set<Promise<void>>();
   readonly #batch: Replacement[] = [];
   #batchKeys = 0;
   #batchTimer: NodeJS.Timeout | undefined;
+  #backlog = 0;
   #isStopping = false;
 
   constructor(limits: PlainLimits) {
     this.#limits = limits;
+  }
+
+  /** The number of answered writes whose cleanup is running. They still count as open requests. */
+  get backlog(): number {
+    return this.#backlog;
   }
 
   /** Soon removes the leases that the keys had before the write at `revision`. Most keys have none. */
@@ -108,7 +116,7 @@ export class KeyLeases {
   }
 
   /** Cancels a delayed cleanup. */
-  retain(name: bigint | number): void {
+  retain(name: Subject): void {
     clearTimeout(this.#delayed.get(name)?.timer);
     this.#delayed.delete(name);
   }
@@ -127,7 +135,11 @@ export class KeyLeases {
     this.#batchTimer = undefined;
     this.#batchKeys = 0;
     const writes = this.#batch.splice(0);
-    if (writes[0]) void this.#run(writes[0].revision, () => revokePrevious(writes));
+    if (writes.length === 0) return;
+    this.#backlog += writes.length;
+    void this.#run(writes, () => revokePrevious(writes)).finally(() => {
+      this.#backlog -= writes.length;
+    });
   }
 
   /**
@@ -149,7 +161,7 @@ export class KeyLeases {
     await revokeIfEmpty(caller, ID);
   }
 
-  #run(name: bigint | number, cleanup: Cleanup, attempt = 1): Promise<void> {
+  #run(name: Subject, cleanup: Cleanup, attempt = 1): Promise<void> {
     const running = cleanup()
       .catch((error: unknown) => {
         if (!(error instanceof ApiError)) throw error;
@@ -161,7 +173,7 @@ export class KeyLeases {
     return running;
   }
 
-  #delay(name: bigint | number, cleanup: Cleanup): void {
+  #delay(name: Subject, cleanup: Cleanup): void {
     const { cleanupDelayMs, cleanupsMax } = this.#limits;
     const start = (): void => {
       this.retain(name);

@@ -233,7 +233,7 @@ class PlainApi {
   /** `bytes` is 0 unless the request is a subscriber. */
   #checkCapacity(bytes: number): void {
     const { requestsMax, subscriberBytesMax } = this.#limits;
-    if (bytes === 0 && this.#requests >= requestsMax) {
+    if (bytes === 0 && this.#requests + this.leases.backlog >= requestsMax) {
       throw new ApiError('too-many-requests', `the server has ${requestsMax} open requests`);
     }
     if (this.#subscriberBytes + bytes > Math.min(subscriberBytesMax, SUBSCRIBER_BYTES_MAX)) {
