@@ -34,7 +34,7 @@ const SERVER_FLAGS: Readonly<Record<string, readonly { readonly name: string }[]
 };
 /** After these words, the program's name is part of a sentence. */
 const PROSE = ['as', 'differs', 'through'];
-const BUILT_IN = /^--?(h|help|help-all|version)$/;
+const BUILT_IN = /^--?(h|help|help-all|version|throwaway)$/;
 
 function filesOf(...patterns: string[]): [file: string, text: string][] {
   return execFileSync('git', ['ls-files', ...patterns], { cwd: ROOT, encoding: 'utf8' })

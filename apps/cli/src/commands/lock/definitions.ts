@@ -26,7 +26,7 @@ and fails. Without COMMAND, prints the lock key and holds the lock until interru
 
 export const GUARD_COMMANDS = localCommands('concurrency', {
   [GUARD_COMMAND]: {
-    summary: 'Ends the command of a lock if conclavectl is killed or stopped',
+    summary: 'Ends the command of a lock if its parent process is killed or stopped',
     hidden: true,
     load: async () => (await import('./guard.js')).runGuard,
   },

@@ -8,6 +8,7 @@ import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { timerMs } from '@conclave/base';
+import { UsageError, withFileErrors } from '../../shared/subcommand/errors.js';
 import { GUARD_COMMAND } from './flags.js';
 import { type JobIdentity, JobProcesses } from './job-processes.js';
 
@@ -46,7 +47,12 @@ export class Guard {
   }
 }
 
-export async function runGuard(): Promise<number> {
+export const runGuard = withFileErrors('lock', ({ args: [surplus] }) => {
+  if (surplus !== undefined) throw new UsageError(`unexpected argument "${surplus}"`);
+  return guard();
+});
+
+async function guard(): Promise<number> {
   let processes: JobProcesses | undefined;
   let last: Orders | undefined;
   let timer: NodeJS.Timeout | undefined;
