@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { isBuiltin } from 'node:module';
 import * as path from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { minifySync } from '@swc/core';
 import { type Metafile, type Plugin, build } from 'esbuild';
 import { ROOT, formatJson } from '../workspace/files.js';
 import { BROWSER_PLUGIN } from './browser-plugin.js';
@@ -151,7 +152,14 @@ async function main(): Promise<void> {
   }
   writePackageFiles(out, sdk, manifest(), metafiles);
 
-  const bytes = gzipSync(fs.readFileSync(path.join(out, 'esm/browser.js')), { level: 9 }).length;
+  // swc's pass makes esbuild's minified output about 8% smaller after gzip.
+  const { code } = minifySync(fs.readFileSync(path.join(out, 'esm/browser.js'), 'utf8'), {
+    module: true,
+    ecma: 2022,
+    compress: { passes: 3 },
+  });
+  write('esm/browser.js', code);
+  const bytes = gzipSync(code, { level: 9 }).length;
   console.log(`${path.relative(process.cwd(), out)}: ${bytes} bytes for browsers (gzip)`);
   if (bytes > BROWSER_BYTES_MAX) {
     console.error(`the limit is ${BROWSER_BYTES_MAX} bytes; largest inputs before compression:`);
