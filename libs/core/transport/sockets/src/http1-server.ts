@@ -141,7 +141,10 @@ export class Http1Server {
 
   /** Restarts the timer that destroys the socket unless it has a request then. 0 disables it. */
   #setTimeout(socket: Duplex, ms: number): void {
-    const timed = socket as Duplex & { timeoutTimer?: NodeJS.Timeout; timeoutMs?: number };
+    const timed = socket as Duplex & {
+      timeoutTimer?: NodeJS.Timeout | undefined;
+      timeoutMs?: number;
+    };
     if (timed.timeoutMs === ms) return void timed.timeoutTimer?.refresh();
     clearTimeout(timed.timeoutTimer);
     timed.timeoutMs = ms;

@@ -128,9 +128,10 @@ export class JsonWriter {
   }
 }
 
+/** Not from Node's pool, in which a cached result would retain the discarded buffers around it. */
 function allocate(bytes: number): Buffer {
   announcePart(bytes);
-  return Buffer.allocUnsafe(bytes);
+  return Buffer.allocUnsafeSlow(bytes);
 }
 
 /** Returns the escape if U+0085, U+2028 or U+2029 starts at `at`, and otherwise an empty string. */
