@@ -62,7 +62,7 @@ export const SERVICE_UNIT: Mutant[] = [
     id: '459',
     what: "a semaphore's fence passes for a waiter",
     ...LOCK,
-    find: '.revision.isAbove(this.#admittedAt - 1)',
+    find: '.revision.isAbove(txn.revision - 1)',
     replace: '.revision.isAbove(0)',
   },
 ];

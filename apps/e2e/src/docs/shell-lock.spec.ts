@@ -191,7 +191,7 @@ test('the lock is held and renewed until the background processes have exited', 
 });
 
 test.each([
-  ['SIGTERM', 143, () => shell.kill('SIGTERM')],
+  ['SIGTERM', 143, async () => shell.kill('SIGTERM')],
   ['a loss', 1, () => admin.kv.delete(prefix(`${NAME}/`))],
 ])('%s ends the background processes of a job that has returned', async (_name, code, event) => {
   await startBackgroundJob(0);

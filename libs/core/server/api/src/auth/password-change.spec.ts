@@ -27,9 +27,9 @@ function changePassword(bench: SecuredBench, name: string): void {
   bench.ok(AuthService.userChangePassword.path, { name, password: 'new' }, AS_ROOT);
 }
 
-function receivesWrite(bench: SecuredBench, call: TestCall): boolean {
+function receivesWrite(bench: SecuredBench, call: TestCall, written = key): boolean {
   const before = call.messages.length;
-  bench.ok(KvService.put.path, { key }, AS_ROOT);
+  bench.ok(KvService.put.path, { key: written }, AS_ROOT);
   return call.messages.length > before;
 }
 
@@ -72,14 +72,17 @@ describe.each([
   );
 
   test('an observer of an election ends', () => {
+    // An overwritten key with such an ID is a candidate even without a lease.
+    const candidate = encodeUtf8('a/694d7a1b2c3d4e5f');
+    bench.ok(KvService.put.path, { key: candidate }, AS_ROOT);
     const call = bench.call(
       ElectionService.observe.path,
       { name: encodeUtf8('a') },
       bench.loginAs('ann'),
     );
-    expect(receivesWrite(bench, call)).toBe(true);
+    expect(receivesWrite(bench, call, candidate)).toBe(true);
     changePassword(bench, 'ann');
-    expect(receivesWrite(bench, call)).toBe(false);
+    expect(receivesWrite(bench, call, candidate)).toBe(false);
     expect(call.ended).not.toBeNull();
   });
 
