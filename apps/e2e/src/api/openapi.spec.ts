@@ -28,7 +28,7 @@ checks.negative_data_rejection.enabled = false
 
 # This phase cannot generate a header with a hyphen, and sends "Write-Id: 0" as if it were valid.
 [[operations]]
-include-operation-id-regex = "^(put|delete)"
+include-operation-id-regex = "^(put|delete|txn)"
 phases.coverage.checks.positive_data_acceptance.enabled = false
 `;
 

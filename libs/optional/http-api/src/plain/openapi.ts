@@ -11,7 +11,11 @@ import { LOCK_PATTERN } from './write-call.js';
 const STRING = { type: 'string' };
 const KEY = { type: 'string', minLength: 1 };
 const REVISION = { type: 'integer', format: 'int64', minimum: 1 };
-const BASE64 = { type: 'string', contentEncoding: 'base64' };
+const BASE64 = {
+  type: 'string',
+  contentEncoding: 'base64',
+  pattern: '^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$',
+};
 const VALUE = { 'application/octet-stream': { schema: { type: 'string', format: 'binary' } } };
 const UUID = '[0-9a-fA-F]{8}-[0-9a-fA-F]{4}-7[0-9a-fA-F]{3}-[89abAB][0-9a-fA-F]{3}-[0-9a-fA-F]{12}';
 
