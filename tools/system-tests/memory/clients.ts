@@ -18,8 +18,11 @@ export const SLOW_READER_MS = 3_000;
 const SLOW_WINDOW_BYTES = 16 * 1024;
 const WINDOW_BYTES = 2 ** 20;
 
-const TIMEOUT =
-  /^(DeadlineExceeded|SDK timeout|HTTP 408)|request timed out|context deadline exceeded/;
+const TIMEOUT = new RegExp(
+  '^(DeadlineExceeded|SDK timeout|HTTP 408)|request timed out|context deadline exceeded|' +
+    // The gateway has repeated a v2 write after a timeout, and a session stores no response above 16 KiB.
+    '"errorCode":300.*its response is no longer cached',
+);
 /** A lost connection is not a refusal, because the client cannot tell whether a write was applied. */
 const REFUSAL = new RegExp(
   '^(ResourceExhausted|SDK resource-exhausted|HTTP 429)|etcdserver: too many requests|' +
