@@ -160,6 +160,7 @@ export {
   putOp,
   rangeOf,
   rangeOp,
+  txnOp,
 } from './concurrency/queue-requests.js';
 export { type Recipe, type RecipeCall, type RecipeStep, Recipes } from './concurrency/recipes.js';
 export {

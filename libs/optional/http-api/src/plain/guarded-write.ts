@@ -8,6 +8,7 @@ import {
   type ResponseOp,
   TxnRequest,
   type TxnResponse,
+  txnOp,
 } from '@conclave/wire';
 import { ApiError } from './api-error.js';
 
@@ -18,10 +19,6 @@ export interface Guard {
   /** The other branch, whose results `error` receives. */
   readonly otherwise?: RequestOp[];
   readonly error: (results: ResponseOp[]) => ApiError;
-}
-
-export function txnOp(fields: Partial<TxnRequest>): RequestOp {
-  return { request: { $case: 'requestTxn', requestTxn: TxnRequest.create(fields) } };
 }
 
 /** Reports whether the comparisons of a `txnOp` were true. */

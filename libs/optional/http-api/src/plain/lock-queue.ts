@@ -21,11 +21,12 @@ import {
   prefixRange,
   putOp,
   readWaiters,
+  txnOp,
 } from '@conclave/wire';
 import { UNCANCELABLE } from './api-caller.js';
 import { ApiError, hasCode, hasMessage } from './api-error.js';
 import type { ApiRequest } from './api-request.js';
-import { hasSucceeded, txnOp } from './guarded-write.js';
+import { hasSucceeded } from './guarded-write.js';
 import { leaseIdOf } from './key-leases.js';
 import { KeySelection, type Position, positionOf } from './key-selection.js';
 

@@ -6,10 +6,11 @@ import {
   type ResponseOp,
   modifiedAt,
   putOp,
+  txnOp,
 } from '@conclave/wire';
 import { ApiError } from './api-error.js';
 import type { ApiRequest } from './api-request.js';
-import { type Guard, hasSucceeded, txnOp } from './guarded-write.js';
+import { type Guard, hasSucceeded } from './guarded-write.js';
 import { entityTag } from './preconditions.js';
 import { type TxnBody, parseTxn } from './txn-body.js';
 import { readBody, sendGuarded, writeOf } from './write-call.js';

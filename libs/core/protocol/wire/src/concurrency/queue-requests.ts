@@ -11,6 +11,7 @@ import {
   type RequestOp,
   SortOrder,
   SortTarget,
+  TxnRequest,
   type TxnResponse,
 } from '../generated/index.js';
 
@@ -83,4 +84,8 @@ export function deleteOp(key: Uint8Array): RequestOp {
 export function rangeOf(response: TxnResponse, at: number): RangeResponse {
   const op = response.responses[at]?.response;
   return op?.$case === 'responseRange' ? op.responseRange : RangeResponse.create();
+}
+
+export function txnOp(fields: Partial<TxnRequest>): RequestOp {
+  return { request: { $case: 'requestTxn', requestTxn: TxnRequest.create(fields) } };
 }

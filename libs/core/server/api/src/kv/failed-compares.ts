@@ -22,6 +22,7 @@ import {
   type ResponseOp,
   TxnRequest,
   type TxnResponse,
+  txnOp,
 } from '@conclave/wire';
 
 /** Rewrites a request, including its nested transactions, for the log. */
@@ -51,10 +52,6 @@ export function withFailedCompares(
   });
   if (found !== undefined) responses.push(failedComparesResponse(request.compare, found, revision));
   return { ...response, responses };
-}
-
-function txnOp(fields: Partial<TxnRequest>): RequestOp {
-  return { request: { $case: 'requestTxn', requestTxn: TxnRequest.create(fields) } };
 }
 
 function withNestedProbes(op: RequestOp): RequestOp {
