@@ -6,6 +6,7 @@
 import { runSubcommand } from '../command.js';
 import { failover } from './failover/main.js';
 import { flood } from './flood/main.js';
+import { follow } from './follow.js';
 import { hosts } from './hosts/main.js';
 import { http } from './http/main.js';
 import { get } from './key-load.js';
@@ -32,5 +33,6 @@ runSubcommand('npm run bench --', {
   flood,
   level,
   python,
+  follow,
   get,
 });

@@ -1,5 +1,7 @@
 /** What every client library must do, through two gateways with TLS and authentication. */
+import { prefix } from '@conclave/sdk';
 import { AlarmAction, AlarmType, LeaseService, MaintenanceService } from '@conclave/wire';
+import { BusyPrefix } from '../testing/conformance/busy-prefix.js';
 import {
   CLIENTS,
   type ClientName,
@@ -189,6 +191,28 @@ describe.each(CLIENTS)('%s', (client) => {
     expect(await driver.close()).toBe(0);
     expect(await site.queue(name)).toEqual([]);
   });
+});
+
+test('followers of 20,000 keys reach the newest state after a burst, and keep their locks', async () => {
+  const busy = new BusyPrefix(site.admin, 'app/shared/busy/', 20_000);
+  await busy.fill();
+  const programs = CLIENTS.map((client) => ({
+    holder: drivers[client].start({ op: 'lock', name: `app/${client}/follower`, ttl: SHORT_TTL }),
+    follower: drivers[client].start({ op: 'await-key', prefix: busy.prefix, key: busy.lastKey }),
+  }));
+  for (const { holder, follower } of programs) {
+    await holder.held();
+    await follower.until(() => follower.events.length > 0);
+  }
+  await busy.change(3_000);
+  const { entries } = await site.admin.kv.list(prefix(busy.prefix));
+  const newest = Object.fromEntries(entries.map((entry) => [entry.key, entry.text()]));
+  for (const { holder, follower } of programs) {
+    expect(await follower.result()).toEqual(newest);
+    expect(new Set(follower.events)).toEqual(new Set([busy.keys, busy.keys + 1]));
+    expect(holder.events).not.toContain('lost');
+    await holder.cancel();
+  }
 });
 
 test('waiters keep their places through a restart of every server, and take over during NOSPACE', async () => {

@@ -107,6 +107,23 @@ func (d *driver) hold(held context.Context, op operation, lock *conclave.Conclav
 	}
 }
 
+func (d *driver) awaitKey(ctx context.Context, op operation) (map[string]string, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var found map[string]string
+	err := d.client.Follow(ctx, op.Prefix, func(state conclave.State) {
+		d.event(op, state.Len())
+		if _, exists := state.Get(op.Key); exists {
+			found = state.Map()
+			cancel()
+		}
+	})
+	if found != nil {
+		return found, nil
+	}
+	return nil, err
+}
+
 func (d *driver) run(ctx context.Context, op operation) (any, error) {
 	switch op.Op {
 	case "get":
@@ -152,6 +169,8 @@ func (d *driver) run(ctx context.Context, op operation) (any, error) {
 		})
 	case "follow":
 		return nil, d.client.Follow(ctx, op.Prefix, func(state conclave.State) { d.event(op, state.Map()) })
+	case "await-key":
+		return d.awaitKey(ctx, op)
 	}
 	return nil, fmt.Errorf("unknown operation %q", op.Op)
 }

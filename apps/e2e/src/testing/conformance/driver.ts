@@ -27,6 +27,8 @@ export type Request =
   | { op: 'get' | 'delete' | 'increment'; key: string }
   | { op: 'put'; key: string; value: string; version?: unknown; lock?: number }
   | { op: 'list' | 'follow'; prefix: string }
+  /** Follows the prefix, and reports the size of each state. Its result is the first state with the key. */
+  | { op: 'await-key'; prefix: string; key: string }
   | {
       op: 'txn';
       if?: { key: string; version: unknown }[];
@@ -156,6 +158,10 @@ export class Driver {
   close(): Promise<number | null> {
     this.#child.stdin.end();
     return this.#exited;
+  }
+
+  get pid(): number {
+    return this.#child.pid!;
   }
 
   signal(signal: NodeJS.Signals): void {

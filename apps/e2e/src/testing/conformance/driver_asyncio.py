@@ -50,6 +50,11 @@ async def perform(client: conclave.AsyncClient, op: Operation) -> object:
         case "follow":
             async for state in client.follow(op["prefix"]):
                 report(op, event=state)
+        case "await-key":
+            async for state in client.follow(op["prefix"]):
+                report(op, event=len(state))
+                if op["key"] in state:
+                    return state
         case _:
             raise ValueError(f"unknown operation {op['op']}")
     return None

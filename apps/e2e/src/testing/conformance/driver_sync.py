@@ -50,6 +50,11 @@ def perform(client: conclave.Client, op: Operation, canceled: threading.Event) -
         case "follow":
             for state in client.follow(op["prefix"]):
                 report(op, event=state)
+        case "await-key":
+            for state in client.follow(op["prefix"]):
+                report(op, event=len(state))
+                if op["key"] in state:
+                    return state
         case _:
             raise ValueError(f"unknown operation {op['op']}")
     return None

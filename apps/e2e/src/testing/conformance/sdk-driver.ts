@@ -141,6 +141,13 @@ const OPERATIONS: Readonly<Record<string, Operation>> = {
       print({ id: request.id, event: valuesOf(entries.values()) });
     }
   },
+  async 'await-key'(request, signal) {
+    for await (const entries of client.follow(prefix(request.prefix), { signal })) {
+      print({ id: request.id, event: entries.size });
+      if (entries.has(request.key)) return valuesOf(entries.values());
+    }
+    return null;
+  },
 };
 
 async function perform(request: Request, signal: AbortSignal): Promise<void> {
