@@ -181,7 +181,7 @@ test('the lock is held and renewed until the background processes have exited', 
   try {
     await outlastsTtl();
     const { entries } = await admin.kv.list(prefix(`${NAME}/`));
-    expect(entries[0]!.key.toString().slice(NAME.length)).toMatch(/^\/[0-9a-f]{32}$/);
+    expect(entries[0]!.key.toString().slice(NAME.length)).toMatch(/^\/lock-[0-9a-f]{32}$/);
   } finally {
     process.kill(Number(jobPids()[0]));
   }

@@ -46,7 +46,7 @@ func (c *Client) newAcquisition(name, value string, ttl time.Duration, options [
 	}
 	// The servers recognize an overwritten key as a lock's only by an ID of 32 lowercase hex digits.
 	a := &acquisition{client: c, name: name, value: value, ttl: ttl,
-		route: fmt.Sprintf("%s&id=%x", lockRoute(name), randomBytes(16))}
+		route: fmt.Sprintf("%s&id=lock-%x", lockRoute(name), randomBytes(16))}
 	for _, option := range options {
 		option(a)
 	}

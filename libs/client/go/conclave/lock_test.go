@@ -42,7 +42,7 @@ func TestFreeLockTakesTwoRequestsAndNamesItsHolder(t *testing.T) {
 	expectText(t, client.RunLocked(ctx, "a", 30, nil), "whole seconds")
 	host, _ := os.Hostname()
 	expect(t, s.methods(), "PUT DELETE PUT DELETE")
-	expect(t, regexp.MustCompile(`^[0-9a-f]{32}$`).MatchString(s.parameter("id")[0]), true)
+	expect(t, regexp.MustCompile(`^lock-[0-9a-f]{32}$`).MatchString(s.parameter("id")[0]), true)
 	expect(t, s.bodies(), []string{fmt.Sprint(host, ":", os.Getpid()), "", "me", ""})
 	expect(t, len(slices.Compact(s.parameter("id"))), 2)
 }

@@ -49,7 +49,7 @@ def test_a_free_lock_takes_two_requests_and_names_its_holder(serve: Serve) -> No
     with client.campaign("a b", "me"):
         assert server.requests[2].body == b"me"
     assert server.requests[0].query["id"] != server.requests[2].query["id"]
-    assert re.fullmatch("[0-9a-f]{32}", server.requests[0].query["id"])
+    assert re.fullmatch("lock-[0-9a-f]{32}", server.requests[0].query["id"])
 
 
 def test_each_kind_of_write_is_guarded(serve: Serve) -> None:

@@ -108,7 +108,7 @@ class Acquisition:
         self._value = to_bytes(value, "value") or f"{socket.gethostname()}:{os.getpid()}".encode()
         self._end = math.inf if timeout is None else time.monotonic() + timeout
         # The servers recognize an overwritten key as a lock's only by an ID of 32 lowercase hex digits.
-        self._query: dict[str, Any] = {"key": to_bytes(key, "key"), "id": uuid.uuid4().hex}
+        self._query: dict[str, Any] = {"key": to_bytes(key, "key"), "id": f"lock-{uuid.uuid4().hex}"}
         self._lost, self._is_decided = runtime.Event(), runtime.Event()
         self._lock: Lock | None = None
         self._error: Exception = Closed()

@@ -148,7 +148,8 @@ export async function getLock(request: ApiRequest): Promise<void> {
 function idOf({ target }: ApiRequest): string {
   const id = target.text('id') ?? '';
   if (LOCK_ID_PATTERN.test(id)) return id;
-  const rule = '20 to 64 letters, digits, - or _ that are new for each acquisition, such as a UUID';
+  const rule =
+    '20 to 64 letters, digits, - or _ that are new for each acquisition, such as lock- and a UUID';
   throw invalidValue('id', rule, id);
 }
 
@@ -179,7 +180,7 @@ async function keepAlive(
 function requireTtl(entry: KeyValue | undefined): void {
   if (entry?.lease !== 0n) return;
   const key = quoteText(Buffer.from(entry.key).toString());
-  const text = `the key ${key} has no TTL, so the lock would never be free; delete the key, or choose another name`;
+  const text = `the key ${key} has no TTL, so the lock would never be free; delete it if a holder has left it behind, or choose another name for the lock`;
   throw new ApiError('no-ttl', text);
 }
 

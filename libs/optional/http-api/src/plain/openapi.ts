@@ -232,7 +232,13 @@ function holderOperation(name: object, suffix: string): object {
 
 function lockOperations(name: object, suffix: string): object {
   const query = parameter.bind(null, 'query');
-  const id = required(query('id', matching(LOCK_ID_PATTERN.source), 'New for each acquisition.'));
+  const id = required(
+    query(
+      'id',
+      matching(LOCK_ID_PATTERN.source),
+      'New for each acquisition, preferably `lock-` and a UUID.',
+    ),
+  );
   const token = query('token', count(TOKEN_MAX), 'The fencing token of the acquisition.');
   const ttl = { ...PARAMETERS.ttl, description: `In seconds. Default: ${LOCK_TTL_SECONDS}.` };
   const remaining = 'The seconds for which the lock is held, from when the request was sent.';

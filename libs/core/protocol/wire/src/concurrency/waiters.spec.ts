@@ -23,15 +23,18 @@ test.each([
   expect(isWaiter('a/', entry(key, lease))).toBe(expected);
 });
 
-test.each(['694d8c1f2b3a4e05', UUID.replaceAll('-', '')])(
-  'the holder %s remains a waiter if it overwrites its key, and data does not become one',
-  (id) => {
-    const overwritten = (key: string) =>
-      [0n, leaseFor(key)].map((lease) => isWaiter('a/', { ...entry(key, lease), version: 2 }));
-    expect(overwritten(`a/${id}`)).toEqual([true, true]);
-    expect(overwritten(`a/${UUID}`)).toEqual([false, false]);
-  },
-);
+test.each([
+  ['694d8c1f2b3a4e05', true],
+  [`lock-${UUID}`, true],
+  [`lock-${UUID.replaceAll('-', '')}`, true],
+  [UUID, false],
+  [UUID.replaceAll('-', ''), false],
+  ['1799427600123456', false],
+  ['lock-settings', false],
+])('whether the overwritten key %s is a waiter', (id, expected) => {
+  for (const lease of [0n, leaseFor(`a/${id}`)])
+    expect(isWaiter('a/', { ...entry(`a/${id}`, lease), version: 2 })).toBe(expected);
+});
 
 test('a lease ID has the checksum that stored IDs have', () => {
   const checksum = createHash('sha256').update('5 key').digest().readUInt32BE(4);
