@@ -76,7 +76,7 @@ conclave_campaign() {
     *:[0-4] | *:0* | *:*[!0-9]*) echo "lock_ttl must be at least 5, got $conclave_ttl" >&2 && return 1 ;;
   esac
   # The servers recognize an overwritten key as a lock's only by an ID of 32 lowercase hex digits.
-  conclave_name=$1 conclave_value=${2:-$(uname -n):$$} conclave_id=$(conclave_random 16) conclave_exit=1
+  conclave_name=$1 conclave_value=${2:-$(uname -n):$$} conclave_id=lock-$(conclave_random 16) conclave_exit=1
   shift 2
   conclave_route="locks?key=$(conclave_encode "$conclave_name")&id=$conclave_id"
   # A frozen server may take this long, and the command has that long between SIGTERM and SIGKILL.
@@ -159,7 +159,7 @@ conclave_attempt() {
   conclave_method=${body##*|} body=${body%|*}
   if [ "${status#2}" != "$status" ] && ! conclave_is_from_api; then
     body="a proxy has sent a $status response of its own, or removed headers; check the URL"
-    status=000 etag='' event_id=''
+    status=000 etag='' event_id='' conclave_failures=$((${conclave_failures:-0} + 1))
     return 0
   fi
   conclave_is_final && return

@@ -117,6 +117,12 @@ test("a proxy's page is not a deletion", async () => {
   expect(await shell.ended).toMatchObject({ code: 2 });
 });
 
+test("after a proxy's page, the next request goes to another endpoint", async () => {
+  const script = 'conclave_send keys/none 2>/dev/null; echo $?; conclave_send keys/none; echo $?';
+  const shell = start(script, { ENDPOINTS: `${proxyUrl}/200,${cluster.endpoints}` });
+  expect(await resultOf(shell)).toEqual({ code: 0, output: '2\n0\n' });
+});
+
 test('a denied registration fails', async () => {
   const result = await resultOf(start(block('Register a service'), { LOGIN: 'stranger:secret' }));
   expect(result).toEqual({ code: 2, output: expect.stringContaining('permission-denied') });
