@@ -49,3 +49,9 @@ test(`any bytes give the same JSON as through strings, with seed ${SEED}`, () =>
     expect(writer.finish().toString()).toBe(expected);
   }
 });
+
+test.each([0, 100, 100_000])('the result for a value of %d bytes retains little else', (length) => {
+  const entry = KeyValue.create({ key: Buffer.from('a'), value: Buffer.alloc(length, 'v') });
+  const json = new JsonWriter([entry]).entry(entry).finish();
+  expect(json.buffer.byteLength).toBeLessThanOrEqual(1.25 * json.length);
+});

@@ -66,7 +66,10 @@ export class JsonWriter {
   /** The result retains little more than its length, by which caches and backlogs count it. */
   finish(): Buffer {
     const written = this.#out.subarray(0, this.#at);
-    return this.#out.length > 1.25 * this.#at ? Buffer.from(written) : written;
+    if (this.#out.length <= 1.25 * this.#at) return written;
+    const exact = allocate(this.#at);
+    exact.set(written);
+    return exact;
   }
 
   #revision(revision: number): this {
