@@ -381,7 +381,8 @@ export class StateMachine implements Machine {
 
   /**
    * Hashes the whole replicated state: this package's rows, and the store's HashKV and revisions.
-   * The hash is equal on members that applied the same entries.
+   * The hash is equal on members that applied the same entries, unless one was short of memory and
+   * has dropped v2 events.
    *
    * It requests HashKV at revision 0, because at an explicit revision the store may return a hash
    * cached by a local compaction, which is not replicated state.
