@@ -170,6 +170,26 @@ test('the size of a delete that always works, and the advice, follow the length 
   limit(bench, 8 * MIB).ok(DELETE, keys(0, 600));
 });
 
+test('long keys count wherever they are in a delete', () => {
+  const bench = filled(new Bench(), Infinity);
+  for (let i = 0; i < 600; i++) {
+    const key = new Uint8Array(4_096);
+    key.set(keyAt(30_000 + i));
+    bench.ok(PUT, { key });
+  }
+  bench.ok(DELETE, keys(0, 20_000));
+  const refused = /too little memory to delete 10600 keys/;
+  limit(bench, 2 * MIB);
+  expect(bench.status(DELETE, keys(0, 30_600))).toMatch(refused);
+  const parts = [
+    remove(keys(0, 30_000)),
+    remove(keys(30_001, 30_600)),
+    remove(keys(40_000, 50_000)),
+  ];
+  expect(bench.status(TXN, { success: parts })).toMatch(/too little memory to delete 10599 keys/);
+  limit(bench, 8 * MIB).ok(DELETE, keys(0, 30_600));
+});
+
 test('does not reveal the number of keys to a user without permission', () => {
   const bench = filled(new SecuredBench(), 0).enable();
   const status = (user: Metadata) => bench.status(DELETE, keys(0, 30_000), user);

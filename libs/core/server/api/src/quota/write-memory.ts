@@ -45,14 +45,17 @@ const DELETED_KEY_BYTES = 31;
 const OBJECT_KEY_BYTES = 80;
 /** Measured. It covers the replaced buffers of the index, and the rows on their way to RocksDB. */
 const DELETE_OVERHEAD = 1.8;
-/** The keys that are examined, including deleted ones. This bounds the time of the check. */
-const SAMPLED_KEYS = 2 * SMALL_DELETE_KEYS;
 /** The advised part of the largest delete, which still fits when the tombstones have taken some memory. */
 const ADVISED_SHARE = 1 / 4;
 
 type Delete =
   | { readonly type: 'delete-range'; readonly request: DeleteRangeRequest }
   | { readonly type: 'txn'; readonly request: TxnRequest };
+
+interface CountedRange extends KeyRange {
+  /** Its live keys. */
+  readonly count: number;
+}
 
 export class WriteMemory {
   readonly #machine: Machine;
@@ -85,9 +88,10 @@ export class WriteMemory {
     const machine = this.#machine;
     const ranges = deletedRanges(write);
     if (ranges.length === 0) return true;
-    const { keys, largest } = this.#count(ranges);
+    const counted = this.#count(ranges);
+    const keys = counted.reduce((sum, { count }) => sum + count, 0);
     if (keys <= smallDeleteKeys(machine.store.index.keyLengthMax)) return true;
-    const { keyLength, bytesPerKey } = this.#sample(largest);
+    const { keyLength, bytesPerKey } = this.#sample(counted, keys);
     const smallKeys = smallDeleteKeys(keyLength);
     if (keys <= smallKeys) return true;
     const keysMax = this.#ledger.free.totalBytes / bytesPerKey;
@@ -151,29 +155,32 @@ export class WriteMemory {
     return null;
   }
 
-  /** Returns the number of keys in the ranges, and the range with the most. */
-  #count(ranges: readonly KeyRange[]): { keys: number; largest: KeyRange } {
+  /** Returns the parts of the ranges that have keys, without overlaps. */
+  #count(ranges: readonly KeyRange[]): CountedRange[] {
     const { index } = this.#machine.store;
-    let keys = 0;
-    let largest = { key: '', end: '' as string | null, count: 0 };
-    for (const { key, end } of new RangeSet(ranges).within({ key: '', end: null })) {
-      const count = index.countLive(key, end);
-      keys += count;
-      if (count > largest.count) largest = { key, end, count };
-    }
-    return { keys, largest };
+    return [...new RangeSet(ranges).within({ key: '', end: null })]
+      .map(({ key, end }) => ({ key, end, count: index.countLive(key, end) }))
+      .filter(({ count }) => count > 0);
   }
 
-  /** Returns the averages for the live keys at the start of a range. */
-  #sample(range: KeyRange): { keyLength: number; bytesPerKey: number } {
-    let [keys, keyBytes, objects] = [0, 0, 0];
-    this.#machine.store.index.walk(range.key, range.end, SAMPLED_KEYS, ({ key, length, alive }) => {
-      if (!alive) return true;
-      keyBytes += key.length;
-      if (length > PACKED_VERSIONS_MAX) objects++;
-      return ++keys < SMALL_DELETE_KEYS;
-    });
-    const [keyLength = 0, objectShare = 0] = keys === 0 ? [] : [keyBytes / keys, objects / keys];
+  /** Returns the averages for evenly spaced live keys. They are exact for a small delete. */
+  #sample(
+    ranges: readonly CountedRange[],
+    keys: number,
+  ): { keyLength: number; bytesPerKey: number } {
+    const stride = Math.ceil(keys / SMALL_DELETE_KEYS);
+    let [keyBytes, objects] = [0, 0];
+    for (const range of ranges) {
+      const sampled = { keys: 0, keyBytes: 0, objects: 0 };
+      this.#machine.store.index.sampleLive(range.key, range.end, stride, ({ key, length }) => {
+        sampled.keys++;
+        sampled.keyBytes += key.length;
+        if (length > PACKED_VERSIONS_MAX) sampled.objects++;
+      });
+      keyBytes += (range.count * sampled.keyBytes) / sampled.keys;
+      objects += (range.count * sampled.objects) / sampled.keys;
+    }
+    const [keyLength, objectShare] = [keyBytes / keys, objects / keys];
     const bytes = DELETED_KEY_BYTES + keyLength + objectShare * OBJECT_KEY_BYTES;
     return { keyLength, bytesPerKey: DELETE_OVERHEAD * bytes };
   }

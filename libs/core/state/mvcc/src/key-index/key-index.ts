@@ -266,6 +266,34 @@ export class KeyIndex {
     return null;
   }
 
+  /** Visits the first live key of `[from, end)`, and every `stride`th after it. It skips whole leaves. */
+  sampleLive(
+    from: ByteString,
+    end: ByteString | null,
+    stride: number,
+    visit: (history: KeyHistory) => void,
+  ): void {
+    let leaf: Leaf | null = this.#leafOf(from);
+    let skip = 0;
+    for (
+      let i = leaf.lowerBound(from);
+      leaf !== null;
+      leaf = leaf.nextLive() as Leaf | null, i = 0
+    ) {
+      if (end !== null && leaf.low >= end) break;
+      if (skip >= leaf.live) {
+        skip -= leaf.live;
+        continue;
+      }
+      const isLast = end !== null && (leaf.next === null || leaf.next.low >= end);
+      for (const to = isLast ? leaf.lowerBound(end) : leaf.slots.length; i < to; i++) {
+        if (leaf.count(i, i + 1, Number.MAX_SAFE_INTEGER) === 0 || skip-- > 0) continue;
+        visit(leaf.history(i));
+        skip = stride - 1;
+      }
+    }
+  }
+
   /**
    * Counts the keys of `[from, end)` that exist at `revision`, which must not be compacted. If that
    * requires examining more than `leavesMax` leaves, the result names the key to continue from.

@@ -54,6 +54,16 @@ export class IndexReader {
     return this.#state.index.count(from, end, Number.MAX_SAFE_INTEGER, Infinity).count;
   }
 
+  /** See `KeyIndex.sampleLive`. */
+  sampleLive(
+    from: ByteString,
+    end: ByteString | null,
+    stride: number,
+    visit: (history: KeyHistory) => void,
+  ): void {
+    this.#state.index.sampleLive(from, end, stride, visit);
+  }
+
   /** See `KeyIndex.walk`. */
   walk(
     from: ByteString,
