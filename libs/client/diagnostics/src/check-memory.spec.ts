@@ -125,6 +125,15 @@ describe('the memory for stored data', () => {
     expect(diagnose(cluster(state(0.8, kind) + metrics))[0]?.cure).toMatch(expected);
   });
 
+  test('an alarm names the largest prefixes only until space is free again', () => {
+    const total = { keys: 1, bytes: 8, historyBytes: 0 };
+    const prefixes = [{ prefix: '', keys: 1, versions: 1, bytesEstimate: 8, total }];
+    const what = (dbSize: number) =>
+      diagnose(cluster(state(0.1), dbSize), { ...ALARMED, prefixes })[0]?.what;
+    expect(what(990)).toMatch(/; largest prefixes: \(no prefix\) 8 B/);
+    expect(what(10)).toMatch(/^the NOSPACE alarm is active, but space is free again: [^;]+$/);
+  });
+
   test('no compaction is advised during a corruption', () => {
     const alarms = [{ memberID: 1n, alarm: AlarmType.CORRUPT }];
     expect(diagnose(cluster(state(0.8)), { alarms })).toContainEqual(

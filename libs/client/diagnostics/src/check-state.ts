@@ -140,7 +140,7 @@ function checkSpace({ members, prefixes }: ClusterFacts, isAlarmed: boolean): re
       : `: ${memberDisplayName(worst.one)} uses ${formatBytes(worst.used)} of ${formatBytes(worst.quota)}`;
   const largest = (prefixes ?? []).slice(0, PREFIXES_REPORTED).map(({ prefix, total }) => {
     const history = formatBinaryBytes(total.historyBytes);
-    return `${escapeText(prefix)} ${formatBinaryBytes(total.bytes)} plus ${history} of history`;
+    return `${escapeText(prefix) || '(no prefix)'} ${formatBinaryBytes(total.bytes)} plus ${history} of history`;
   });
   const largestText = largest.length === 0 ? '' : `; largest prefixes: ${largest.join(', ')}`;
   const cure = spaceAdvice(members, isFull, isNear);
@@ -155,7 +155,10 @@ function checkSpace({ members, prefixes }: ClusterFacts, isAlarmed: boolean): re
       level: 'trouble',
       code: 'no-space',
       rejectsWrites: 'cluster',
-      what: `${state}${used}${largestText}`,
+      what:
+        worst !== null && !isNear
+          ? `${state}, but space is free again${used}`
+          : `${state}${used}${largestText}`,
       why: 'puts and lease grants are rejected until there is free space and the alarm is disarmed; reads and deletes still work',
       cure,
     },

@@ -1,7 +1,7 @@
 /** The components of the state, and their rows. The store manages its own rows. */
 import { AuthStore, Tokens } from '@conclave/auth';
 import { ETCD_DEFAULTS, type EngineOp, type EngineRow } from '@conclave/base';
-import type { Footprint } from '@conclave/memory';
+import { type Footprint, residentBytes } from '@conclave/memory';
 import { Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
 import type { KvStore } from '@conclave/mvcc';
 import type { RequestHeader } from '@conclave/wire';
@@ -95,10 +95,8 @@ export class StateComponents {
   /** The components that clients can enlarge without limit. All others have a fixed bound. */
   get footprints(): readonly KindFootprint[] {
     const { store, leases, auth, v2 } = this;
-    // Compaction alone frees about half of an index with this many versions.
-    const isMostlyHistory = store.index.versions > 2 * store.keyCount;
     return [
-      { kind: isMostlyHistory ? 'versions' : 'keys', footprint: store.footprint },
+      { kind: isMostlyHistory(store) ? 'versions' : 'keys', footprint: store.footprint },
       { kind: 'leases', footprint: { heapBytes: leases.heapBytes, nativeBytes: 0 } },
       { kind: 'v2-keys', footprint: v2.footprint },
       { kind: 'users-and-roles', footprint: { heapBytes: auth.heapBytes, nativeBytes: 0 } },
@@ -166,4 +164,13 @@ export class StateComponents {
         this.revoked.rows(),
       );
   }
+}
+
+/** Above this average for a version, most of the memory holds the names of keys. */
+const LONG_KEY_BYTES = 1_024;
+
+/** Reports whether a compaction alone frees about half of the index. */
+function isMostlyHistory({ index, footprint, keyCount }: KvStore): boolean {
+  const hasLongKeys = residentBytes(footprint) > LONG_KEY_BYTES * index.versions;
+  return (hasLongKeys ? index.size : index.versions) > 2 * keyCount;
 }

@@ -41,3 +41,12 @@ test('a small index does not pack the short keys that it loads after a long one'
   member.load();
   expect(member.machine.footprint.heapBytes).toBeGreaterThan(0.9 * heapBytes);
 });
+
+test.each([
+  [20, 'versions'],
+  [4_096, 'keys'],
+])('keys of %d bytes with three versions are mostly %s', (length, kind) => {
+  const [member, log] = [new Member({ smallIndexKeys: 0 }), new LogWriter()];
+  for (let i = 0; i < 300; i++) member.apply(log.put(String(i % 100).padEnd(length, 'k')));
+  expect(member.machine.footprints[0]?.kind).toBe(kind);
+});
