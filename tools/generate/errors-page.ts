@@ -133,7 +133,7 @@ export function errorsPage(): string {
     '',
     'A server refuses a request that [does not fit into its memory](limits.md#memory-for-large-requests). The request was not applied, and clients do not retry it.',
     'A large value or transaction fails with `etcdserver: request is too large` or `etcdserver: too many operations in txn request`, and the server logs',
-    '`refused a request that does not fit into memory`, at most once a minute. A large v2 write can get the NOSPACE error instead. Split the request, or raise the memory limit. A range delete has its own error:',
+    '`refused a request that does not fit into memory`, at most once a minute. Split the request, or raise the memory limit. A range delete has its own error:',
     '',
     ...errorTable(MEMORY_ERRORS, true),
     '## etcd errors',

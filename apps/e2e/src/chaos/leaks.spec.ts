@@ -10,7 +10,12 @@ import { Bystander } from '../testing/cluster/bystander.js';
 import type { MemberSlot } from '../testing/cluster/cluster.js';
 import { HELD_CASES, type HeldCase, LeakingClient } from '../testing/leaks/held-leaks.js';
 import { Leak, forEachConcurrently } from '../testing/leaks/leak.js';
-import { LimitedCluster, type Topology, heapLimit } from '../testing/leaks/limited-cluster.js';
+import {
+  LimitedCluster,
+  type Topology,
+  containerLimit,
+  heapLimit,
+} from '../testing/leaks/limited-cluster.js';
 import {
   STORED_CASES,
   type StoredCase,
@@ -18,7 +23,7 @@ import {
   TXN_PUTS,
   newKeys,
 } from '../testing/leaks/stored-leaks.js';
-import { healthy, until } from '../testing/process.js';
+import { healthy, httpGet, until } from '../testing/process.js';
 
 const CLIENT_MEMORY_FULL = /the server has no memory for more watches or streams/;
 /** The cases that have three members behind their gateway. The others have one, to save time. */
@@ -102,6 +107,22 @@ linuxOnly(describe)('stored data', () => {
     await startBystander();
     site.endStep('clean-up');
     expect(site.excessMib).toEqual({});
+  });
+
+  it('a full member starts under a lower limit, and can be emptied', async () => {
+    site = await LimitedCluster.start({ members: 1, gateways: 0 }, 'container');
+    const [client, { keys }] = [site.connect(), STORED_CASES];
+    const leak = new Leak((index) => keys.create(client, index));
+    await leak.untilRefused();
+    await site.restartMembers('SIGTERM', containerLimit(224 * 2 ** 20));
+    await until('the usage is far above the new limit', async () => {
+      const { body } = await httpGet(`${site.url}/metrics`);
+      return Number(/^conclave_memory_usage_ratio{.*"state".*} (.+)$/m.exec(body)?.[1]) > 1.1;
+    });
+    await keys.free(client, site);
+    await site.untilFreed('state');
+    await site.cli('alarm', 'disarm');
+    await keys.create(site.connect(), 0);
   });
 
   it('names the limit that a member needs, if its data no longer fits', async () => {

@@ -21,15 +21,17 @@ export function heapLimit(mib: number): Record<string, string> {
   return { NODE_OPTIONS: `--max-old-space-size=${mib}` };
 }
 
-/** V8 enforces the heap limit. The container's limit is simulated, and `excessMib` reports a violation. */
-const ENVIRONMENTS = {
-  heap: heapLimit(48),
-  container: {
+/** Nothing enforces this limit. */
+export function containerLimit(bytes: number): Record<string, string> {
+  return {
     // Node.js chooses these sizes in a small container.
     NODE_OPTIONS: `--max-old-space-size=256 --max-semi-space-size=1 --require ${JSON.stringify(PRELOAD)}`,
-    E2E_MEMORY_LIMIT_BYTES: String(CONTAINER_BYTES),
-  },
-};
+    E2E_MEMORY_LIMIT_BYTES: String(bytes),
+  };
+}
+
+/** V8 enforces the heap limit. The container's limit is simulated, and `excessMib` reports a violation. */
+const ENVIRONMENTS = { heap: heapLimit(48), container: containerLimit(CONTAINER_BYTES) };
 
 export type Limit = keyof typeof ENVIRONMENTS;
 
@@ -112,11 +114,11 @@ export class LimitedCluster {
   }
 
   /** Restarts the members one at a time. */
-  async restartMembers(signal: NodeJS.Signals): Promise<void> {
+  async restartMembers(signal: NodeJS.Signals, env?: Record<string, string>): Promise<void> {
     for (const member of this.cluster.members) {
       assert.equal(member.process.exit, null, member.process.output);
       await member.process.stop(signal);
-      this.cluster.startMember(member);
+      this.cluster.startMember(member, [], env);
       await this.#serving(member);
     }
     for (const server of this.servers) await this.#serving(server);
