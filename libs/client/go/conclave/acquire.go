@@ -44,7 +44,7 @@ func (c *Client) newAcquisition(name, value string, ttl time.Duration, options [
 		host, _ := os.Hostname()
 		value = fmt.Sprint(host, ":", os.Getpid())
 	}
-	// The servers recognize an overwritten key as a lock's only by an ID of 32 lowercase hex digits.
+	// The servers recognize an overwritten key as a lock's only by this form of ID.
 	a := &acquisition{client: c, name: name, value: value, ttl: ttl,
 		route: fmt.Sprintf("%s&id=lock-%x", lockRoute(name), randomBytes(16))}
 	for _, option := range options {

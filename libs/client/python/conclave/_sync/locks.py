@@ -107,7 +107,7 @@ class Acquisition:
         self._client, self._session, self._key, self._ttl = client, session, key, check_ttl(ttl)
         self._value = to_bytes(value, "value") or f"{socket.gethostname()}:{os.getpid()}".encode()
         self._end = math.inf if timeout is None else time.monotonic() + timeout
-        # The servers recognize an overwritten key as a lock's only by an ID of 32 lowercase hex digits.
+        # The servers recognize an overwritten key as a lock's only by this form of ID.
         self._query: dict[str, Any] = {"key": to_bytes(key, "key"), "id": f"lock-{uuid.uuid4().hex}"}
         self._lost, self._is_decided = runtime.Event(), runtime.Event()
         self._lock: Lock | None = None

@@ -170,6 +170,7 @@ export {
   isKnownWaiter,
   isWaiter,
   readWaiters,
+  usualLeaseId,
 } from './concurrency/waiters.js';
 export type { TimingStamp } from './raft/timing.js';
 export { type PriorityTable, type Priority, priorityOf, writePriority } from './priorities.js';

@@ -3,7 +3,7 @@ import { fromByteString, toByteString } from '@conclave/base';
 import { KeyValue, RangeResponse } from '../generated/index.js';
 import { isKeyLease, keyLeaseId } from './key-lease.js';
 import { firstUnder } from './queue-requests.js';
-import { SCANNED_KEYS_MAX, isWaiter, readWaiters } from './waiters.js';
+import { SCANNED_KEYS_MAX, isWaiter, readWaiters, usualLeaseId } from './waiters.js';
 
 const entry = (key: string, lease: bigint) =>
   KeyValue.create({ key: fromByteString(key), lease, value: fromByteString(`of ${key}`) });
@@ -27,6 +27,7 @@ test.each([
   ['694d8c1f2b3a4e05', true],
   [`lock-${UUID}`, true],
   [`lock-${UUID.replaceAll('-', '')}`, true],
+  [`lock-${UUID.toUpperCase()}`, true],
   [UUID, false],
   [UUID.replaceAll('-', ''), false],
   ['1799427600123456', false],
@@ -35,6 +36,14 @@ test.each([
   for (const lease of [0n, leaseFor(`a/${id}`)])
     expect(isWaiter('a/', { ...entry(`a/${id}`, lease), version: 2 })).toBe(expected);
 });
+
+test.each([0n, 0x2an, 0x1799427600123456n, 0x694d8c1f2b3a4e05n])(
+  'a holder with the lease that a server makes of %d can overwrite its key',
+  (random) => {
+    const key = `a/${usualLeaseId(random).toString(16)}`;
+    expect(isWaiter('a/', { ...entry(key, 0n), version: 2 })).toBe(true);
+  },
+);
 
 test('a lease ID has the checksum that stored IDs have', () => {
   const checksum = createHash('sha256').update('5 key').digest().readUInt32BE(4);

@@ -13,10 +13,15 @@ export const SCANNED_KEYS_MAX = 10_000;
 export const TOO_MUCH_DATA_UNDER_LOCK = `conclave: more than ${SCANNED_KEYS_MAX} keys are stored under the name of the lock; choose another name`;
 
 /**
- * Nearly all lease IDs that a server chooses, and the IDs of Conclave's HTTP clients. Timestamps, UUIDs and
+ * The lease IDs that a server chooses, and the IDs of Conclave's HTTP clients. Timestamps, UUIDs and
  * MD5 sums do not match, because they often name data.
  */
-const USUAL_ID = /^(?:(?!\d+$)[0-9a-f]{15,16}|lock-[0-9a-f-]{32,36})$/;
+const USUAL_ID = /^(?:(?!\d+$)[0-9a-f]{15,16}|lock-[0-9a-fA-F-]{32,36})$/;
+
+/** Changes about one ID in a hundred, so that a key that is named after it has a usual ID. */
+export function usualLeaseId(id: bigint): bigint {
+  return USUAL_ID.test(hexId(id)) ? id : id | (0xan << 56n);
+}
 
 /** Reports whether the key is named after its lease, as in etcd's recipes, or belongs to `/api/locks`. */
 export function isKnownWaiter(prefix: ByteString, id: ByteString, lease: bigint): boolean {

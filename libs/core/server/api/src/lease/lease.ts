@@ -15,6 +15,7 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
   RequestField,
+  usualLeaseId,
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { forwardUnary } from '../forwarding/to-leader.js';
@@ -50,8 +51,8 @@ export function leaseGrant(api: ApiContext, call: UnaryCall, body: Uint8Array): 
 export function newLeaseId(api: ApiContext): bigint {
   const time = BigInt(Math.floor(api.replica.clock.wallMs()));
   for (;;) {
-    const id = BigInt.asUintN(63, api.ports.random.uint64() + time);
-    if (id !== 0n && !api.replica.machine.leases.exists(id)) return id;
+    const id = usualLeaseId(BigInt.asUintN(63, api.ports.random.uint64() + time));
+    if (!api.replica.machine.leases.exists(id)) return id;
   }
 }
 
