@@ -1,4 +1,4 @@
-/** Prints the `Sizes` of each kind of stored object and of each cache, as JSON. */
+/** Prints the `Sizes` of each kind of stored object, cache and queue, as JSON. */
 import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { signJwt } from '@conclave/auth';
@@ -9,11 +9,13 @@ import { TaskQueue } from '@conclave/testkit';
 import * as wire from '@conclave/wire';
 import { BcryptPasswords } from '../../libs/core/node/src/auth/passwords.js';
 import { Access } from '../../libs/core/server/api/src/auth/access.js';
+import { TXN_HEAP } from '../../libs/core/server/api/src/quota/write-memory.js';
 import { PermissionCache } from '../../libs/core/state/auth/src/permission-cache.js';
 import { RecordCache, WriteCache } from '../../libs/core/state/mvcc/src/records/caches.js';
 import { RangeCache } from '../../libs/core/state/mvcc/src/records/range-cache.js';
 import { LogWriter, Member } from '../../libs/core/state/statemachine/src/testing/member.js';
 import { EncodedEvent } from '../../libs/core/state/watch/src/encoded-event.js';
+import { EventBacklog } from '../../libs/core/state/watch/src/event-backlog.js';
 import { BlockCache, EventBlock } from '../../libs/core/state/watch/src/event-block.js';
 import * as readers from '../../libs/gateway/src/cache/permissions.js';
 import { SharedEvents, type SharedWatch } from '../../libs/gateway/src/watch/shared-watch.js';
@@ -266,6 +268,31 @@ const CACHES: Readonly<Record<string, () => Filled | Promise<Filled>>> = {
       },
       64,
     ),
+  'unread watch events'() {
+    const records = new Uint8Array(COUNT * RECORD.length);
+    const events = Array.from({ length: COUNT }, (_, main) => {
+      const fields = { type: 'put', key: nameOf(main), main, sub: 0, create: main } as const;
+      const event = new EncodedEvent({
+        ...fields,
+        kv: records.subarray(main * RECORD.length, (main + 1) * RECORD.length),
+        previous: null,
+      });
+      event.encoding(false);
+      return event;
+    });
+    const backlog = new EventBacklog();
+    backlog.hold(events, false);
+    return Object.assign(backlog, { events });
+  },
+  'decoded transactions'() {
+    const success = Array.from({ length: COUNT }, (_, i) =>
+      wire.putOp(encodeUtf8(nameOf(i)), RECORD, 0n),
+    );
+    const body = wire.TxnRequest.encode(wire.TxnRequest.create({ success }));
+    const heapBytes = wire.weighTxn(body, { ...TXN_HEAP, put: 0 });
+    const bytes = residentBytes({ heapBytes, nativeBytes: body.buffer.byteLength });
+    return Object.assign(wire.TxnRequest.decode(body), { bytes });
+  },
   'outlines of the console'() {
     const { machine, tasks } = retained.member;
     const outlines = new Outlines(stub({ machine, nowMs: 0, after() {} }), tasks);

@@ -71,7 +71,7 @@ test('an event counts once for all of its watchers, until the last has read it o
   put('k', 300 * KIB);
   expect(others.map(revisions)).toEqual(others.map(() => [2]));
   for (const client of others) client.read(null);
-  expect(Math.floor(backlog.bytes / KIB)).toBe(300);
+  expect(Math.floor(backlog.bytes / KIB)).toBe(301);
   last!.stream.close();
   expect(backlog.bytes).toBe(0);
 });
@@ -201,7 +201,7 @@ describe('while slow readers of history keep the backlog full', () => {
     clients[1]!.read(0);
     tasks.run();
     expect(clients.map(revisions)).toEqual([[102], [104], [105]]);
-    expect(Math.floor((backlog.bytes - before) / KIB)).toBe(500);
+    expect(Math.floor((backlog.bytes - before) / KIB)).toBe(501);
   });
 
   test('watchers of the same revision share the overdraft', () => {
@@ -210,7 +210,7 @@ describe('while slow readers of history keep the backlog full', () => {
     const clients = Array.from({ length: 5 }, () => watch('k', true));
     put('k', 500 * KIB);
     expect(clients.map(revisions)).toEqual(clients.map(() => [102]));
-    expect(Math.floor((backlog.bytes - before) / KIB)).toBe(500);
+    expect(Math.floor((backlog.bytes - before) / KIB)).toBe(501);
   });
 
   test('a stalled client loses the overdraft after 2 s', () => {

@@ -14,7 +14,7 @@ import type { EncodedEvent } from './encoded-event.js';
 import { EventBlock, type QueuedEvent } from './event-block.js';
 
 /** The objects of an event and of its encoding. */
-const EVENT_BYTES = 512;
+const EVENT_BYTES = 1_024;
 /** What each stream needs to refer to an event. */
 const REFERENCE_BYTES = 64;
 /** A stream whose client keeps up may always take this much. */

@@ -27,7 +27,7 @@ import { API_DEFAULTS, type ApiOptions } from '../options.js';
 import { REQUEST_COPIES } from './member-ledger.js';
 
 /** The heap for the parts of a transaction, in bytes. */
-const TXN_HEAP = { decoded: 200, range: 800, put: 650, deleteRange: 170 };
+export const TXN_HEAP = { decoded: 300, range: 700, put: 550, deleteRange: 70 };
 /** Writes run one at a time, so a transaction that waits holds only this. */
 const PENDING_HEAP = { ...TXN_HEAP, put: 0, deleteRange: 0 };
 /** A smaller transaction has too few operations to matter, so it is not scanned. */
