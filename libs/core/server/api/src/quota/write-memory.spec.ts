@@ -138,6 +138,19 @@ test('deletes that have not reached the engine count too', () => {
   bench.ok(DELETE, keys(0, 7_000));
 });
 
+test('small deletes take turns if memory is short, and tiny ones do not', () => {
+  const bench = filled(new Bench(), 72 * 20_000);
+  const ranges = [keys(0, 2_000), keys(2_000, 4_000), keys(4_000, 6_000), keys(6_000, 6_100)];
+  const calls = ranges.map((range) => {
+    const call = bench.open(DELETE);
+    call.events?.message(requestBytes(DELETE, range));
+    return call;
+  });
+  bench.replica.tasks.run();
+  expect(calls.map(({ ended }) => ended?.code)).toEqual([0, 0, 8, 0]);
+  limit(bench, 0).ok(DELETE, keys(4_000, 6_000));
+});
+
 test('keys with many versions need more memory to delete', () => {
   const bench = filled(new Bench(), Infinity);
   for (let i = 0; i < 8; i++) bench.ok(TXN, { success: times(5_000, put) });

@@ -38,6 +38,10 @@ const COUNTED_HEAP_BYTES_MIN = 64 * 1024;
 const TXNS_SHARE = 1 / 2;
 /** The same for large events. Each is slow to apply, and renewals wait behind all that are admitted. */
 const EVENTS_SHARE = 1 / 4;
+/** The same for small deletes, which are never too large. Together, they can fill the queue to RocksDB. */
+const SMALL_DELETES_SHARE = 1 / 4;
+/** A delete that needs less than this part of what is free is not examined or counted. */
+const UNCOUNTED_DELETE_SHARE = 1 / 1_024;
 
 /** In addition to the key itself: 18 bytes in the index, and 13 until the write reaches RocksDB. */
 const DELETED_KEY_BYTES = 31;
@@ -62,6 +66,8 @@ export class WriteMemory {
   readonly #options: ApiOptions;
   readonly #access: Access;
   readonly #ledger: MemoryLedger;
+  /** The unfinished deletes that have taken memory. */
+  #deletes = 0;
 
   constructor(machine: Machine, options: ApiOptions, access: Access, ledger: MemoryLedger) {
     this.#machine = machine;
@@ -90,19 +96,31 @@ export class WriteMemory {
     if (ranges.length === 0) return true;
     const counted = this.#count(ranges);
     const keys = counted.reduce((sum, { count }) => sum + count, 0);
-    if (keys <= smallDeleteKeys(machine.store.index.keyLengthMax)) return true;
+    const freeBytes = this.#ledger.free.totalBytes;
+    const countedBytesMin = Math.max(COUNTED_HEAP_BYTES_MIN, UNCOUNTED_DELETE_SHARE * freeBytes);
+    if (keys * deletedKeyBytes(machine.store.index.keyLengthMax, 1) < countedBytesMin) return true;
     const { keyLength, bytesPerKey } = this.#sample(counted, keys);
+    const bytes = Math.ceil(keys * bytesPerKey);
+    if (bytes < countedBytesMin) return true;
     const smallKeys = smallDeleteKeys(keyLength);
-    if (keys <= smallKeys) return true;
-    const keysMax = this.#ledger.free.totalBytes / bytesPerKey;
-    const earlierKeys = machine.store.unwrittenDeletions + this.#ledger.setAsideBytes / bytesPerKey;
-    if (keys + earlierKeys <= keysMax) {
-      call.onFinished(this.#ledger.setAside(Math.ceil(keys * bytesPerKey)));
+    const isSmall = keys <= smallKeys;
+    const keysMax = freeBytes / bytesPerKey;
+    const allKeys =
+      keys + machine.store.unwrittenDeletions + this.#ledger.setAsideBytes / bytesPerKey;
+    if (
+      isSmall ? this.#deletes === 0 || allKeys <= SMALL_DELETES_SHARE * keysMax : allKeys <= keysMax
+    ) {
+      const release = this.#ledger.setAside(bytes);
+      this.#deletes++;
+      call.onFinished(() => {
+        this.#deletes--;
+        release();
+      });
       return true;
     }
     // A write without permission fails later. It must not reveal the number of keys.
     if (this.#access.checkKeys(call.scope.headers, write.type, write.request) !== null) return true;
-    if (keys <= keysMax) {
+    if (isSmall || keys <= keysMax) {
       // It fits once the earlier deletes have been written.
       call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
       return false;
@@ -180,10 +198,14 @@ export class WriteMemory {
       keyBytes += (range.count * sampled.keyBytes) / sampled.keys;
       objects += (range.count * sampled.objects) / sampled.keys;
     }
-    const [keyLength, objectShare] = [keyBytes / keys, objects / keys];
-    const bytes = DELETED_KEY_BYTES + keyLength + objectShare * OBJECT_KEY_BYTES;
-    return { keyLength, bytesPerKey: DELETE_OVERHEAD * bytes };
+    const keyLength = keyBytes / keys;
+    return { keyLength, bytesPerKey: deletedKeyBytes(keyLength, objects / keys) };
   }
+}
+
+/** `objectShare` is the part of the keys that is not packed. */
+function deletedKeyBytes(keyLength: number, objectShare: number): number {
+  return DELETE_OVERHEAD * (DELETED_KEY_BYTES + keyLength + objectShare * OBJECT_KEY_BYTES);
 }
 
 /** Returns how many keys of this length a delete may always have. */

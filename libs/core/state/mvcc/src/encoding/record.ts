@@ -70,13 +70,17 @@ export function encodeRecord(
 }
 
 /** Encodes the record of a delete, allocated from `slab` if one is given. */
-export function encodeTombstone(key: ByteString, slab: Slab | null = null): Uint8Array {
+export function encodeTombstone(
+  key: ByteString | Uint8Array,
+  slab: Slab | null = null,
+): Uint8Array {
   const { length } = key;
   const size = 1 + varintSize(length) + length;
   const out = slab === null ? new Uint8Array(size) : slab.cut(size);
   out[0] = KEY;
   const at = writeVarint(out, 1, length);
-  for (let i = 0; i < length; i++) out[at + i] = key.charCodeAt(i);
+  if (typeof key !== 'string') out.set(key, at);
+  else for (let i = 0; i < length; i++) out[at + i] = key.charCodeAt(i);
   return out;
 }
 

@@ -104,7 +104,9 @@ export class RevisionChanges implements LargeRevision {
   }
 
   #record(version: PackedVersion): Uint8Array {
-    if (version.tombstone) return encodeTombstone(version.key, this.#slab);
+    // An index row has whole keys.
+    const { tombstone, bytes, keyStart, keyEnd } = version;
+    if (tombstone) return encodeTombstone(bytes.subarray(keyStart, keyEnd), this.#slab);
     return assertDefined(this.#puts.get(version.sub), 'a put has a record');
   }
 
