@@ -150,6 +150,43 @@ test.each([
   await expect(read(file)).rejects.toThrow(`f: ${message}`);
 });
 
+test.each([
+  ['consul kv export', '[', '{"key":"YQ==","flags":0,"value":"Yg=="},'],
+  ['etcdctl get -w json', '{"header":{},"kvs":[', '{"key":"YQ==","value":"Yg=="},'],
+])('the entries of %s are yielded before its end is read', async (_name, start, item) => {
+  async function* unfinished(): AsyncGenerator<Uint8Array> {
+    yield encodeUtf8(start + item.repeat(100));
+    throw new Error('read too far');
+  }
+  const entries = readImportFile('f', unfinished());
+  expect((await entries.next()).value).toMatchObject({ value: encodeUtf8('b') });
+  await entries.return();
+});
+
+test.each([
+  ['{"kvs":[\n{"key":"YQ==","value":""}\n],\n"more":true}', 'line 1: the etcdctl output is'],
+  ['{"kvs":[{"key":"YQ==","value":""}],\n"key":"a"}', 'line 2: "key" and "kvs" cannot both'],
+  ['[{"key":"","flags":0},\n{"key":"a"}]', 'line 2: entry 2: "flags" must be a number'],
+  ['[{"key":"","flags":0},\n{"key":"a"},]', 'line 2: JSON does not allow a trailing comma'],
+])('an error after the entries of a list rejects the file: %#', async (file, message) => {
+  await expect(validateImportFile('f', chunksOf(file))).rejects.toThrow(`f: ${message}`);
+});
+
+test('the result does not depend on where a chunk ends', async () => {
+  const key = `${'}ü"\\😀\u0001'.repeat(20)}\\`;
+  const items = [
+    { key, flags: 1234567, value: 'Yg==' },
+    { key: 'b', flags: 0, nested: [{ x: -1.5e30 }], value: '' },
+  ];
+  const file = JSON.stringify([...items, ...items], null, 1).replaceAll('\n', '\r\n');
+  const line = file.split('\n').length + 1;
+  for (let size = 1; size < 200; size++) {
+    expect(await read(file, size)).toEqual([`${key}=b`, 'b=', `${key}=b`, 'b=']);
+    const invalid = Buffer.concat([Buffer.from(`${file}\n`), Uint8Array.of(0xe2, 0x82)]);
+    await expect(read(invalid, size)).rejects.toThrow(`f: line ${line}: not valid UTF-8`);
+  }
+});
+
 test("the field names of Consul's HTTP API are accepted", async () => {
   expect(await read('[{"Key":"a","Flags":0,"Value":"Yg=="}]')).toEqual(['a=b']);
 });

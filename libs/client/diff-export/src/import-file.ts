@@ -2,17 +2,18 @@
  * Reads a file to import, for both the CLI and the console. The format is detected from the content:
  * a Conclave export, the output of `etcdctl get -w json`, or a Consul KV export.
  */
-import { compareBytes, concatBytes, decodeBase64, encodeUtf8 } from '@conclave/base';
+import { EMPTY_BYTES, compareBytes, concatBytes } from '@conclave/base';
+import { type ExportHeader, type ExportedEntry, readRecord } from './export-format.js';
 import {
-  type ExportHeader,
-  type ExportedEntry,
-  type JsonFields,
-  fieldTypeError,
-  hasLease,
-  isJsonObject,
-  readRecord,
-} from './export-format.js';
-import { FileContentError, type JsonValue, jsonValuesOf, linesOf } from './json-values.js';
+  ConsulExport,
+  ETCDCTL_LIST_FIELD,
+  EtcdctlExport,
+  type ForeignExport,
+  isEtcdctlResponse,
+  rejection,
+} from './foreign-exports.js';
+import { type JsonReceiver, JsonScanner, type JsonValue } from './json-values.js';
+import { FileContentError, textBlocksOf } from './text-blocks.js';
 
 /** Selects the keys to import, and their names in the cluster. */
 export interface PrefixMapping {
@@ -44,7 +45,10 @@ export function mapKey(key: Uint8Array, { prefix, destination }: PrefixMapping):
 }
 
 export function beginsWith(key: Uint8Array, prefix: Uint8Array): boolean {
-  return key.length >= prefix.length && compareBytes(key.subarray(0, prefix.length), prefix) === 0;
+  if (key.length < prefix.length) return false;
+  // A view of a short key would cost more than this loop.
+  for (let at = 0; at < prefix.length; at++) if (key[at] !== prefix[at]) return false;
+  return true;
 }
 
 /**
@@ -56,160 +60,101 @@ export async function validateImportFile(
   chunks: AsyncIterable<Uint8Array>,
   check: (entry: ImportEntry) => void = () => undefined,
 ): Promise<ImportFileSummary> {
-  const entries = readImportFile(name, chunks);
-  for (;;) {
-    const next = await entries.next();
-    if (next.done) return next.value;
-    try {
-      check(next.value);
-    } catch (error) {
-      // This closes `chunks`, and throws the error again.
-      await entries.throw(error);
-    }
-  }
+  const reader = new ImportFileReader(name);
+  for await (const entries of reader.read(chunks)) for (const entry of entries) check(entry);
+  return reader.summary;
 }
 
-/** Yields the entries in file order. Errors about the content start with `name`. */
+/**
+ * Yields the entries in file order. Errors about the content start with `name`. An invalid file can yield
+ * entries before its error, so call `validateImportFile` before writing any.
+ */
 export async function* readImportFile(
   name: string,
   chunks: AsyncIterable<Uint8Array>,
-): AsyncGenerator<ImportEntry, ImportFileSummary> {
-  let head: ExportHeader | null = null;
-  let keys = 0;
-  let isSorted = true;
-  let bytesRead = 0;
-  let lastKey: Uint8Array = new Uint8Array(0);
-  async function* countedChunks(): AsyncGenerator<Uint8Array> {
+): AsyncGenerator<ImportEntry, void> {
+  for await (const entries of new ImportFileReader(name).read(chunks)) {
+    for (const entry of entries) yield entry;
+  }
+}
+
+class ImportFileReader implements JsonReceiver {
+  readonly #name: string;
+  #head: ExportHeader | null = null;
+  #keys = 0;
+  #isSorted = true;
+  #lastKey: Uint8Array = EMPTY_BYTES;
+  #bytesRead = 0;
+  /** The entries that have not been yielded. */
+  readonly #entries: ImportEntry[] = [];
+  /** The export whose list is being read. */
+  #foreign: ForeignExport | null = null;
+
+  constructor(name: string) {
+    this.#name = name;
+  }
+
+  get summary(): ImportFileSummary {
+    return { head: this.#head, keys: this.#keys, isSorted: this.#isSorted, bytes: this.#bytesRead };
+  }
+
+  /** Yields the entries that each chunk completes. */
+  async *read(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<readonly ImportEntry[], void> {
+    const scanner = new JsonScanner(ETCDCTL_LIST_FIELD, this);
+    try {
+      for await (const block of textBlocksOf(this.#counted(chunks))) {
+        scanner.add(block);
+        yield this.#entries.splice(0);
+      }
+      scanner.end();
+    } catch (error) {
+      if (!(error instanceof FileContentError)) throw error;
+      throw new Error(`${this.#name}: ${error.message}`, { cause: error });
+    }
+    yield this.#entries.splice(0);
+    if (this.#head === null || this.#head.keys === this.#keys) return;
+    throw new Error(
+      `${this.#name}: the header line has "keys":${this.#head.keys}, but the file contains ` +
+        `${this.#keys}. The file was truncated or edited; if you removed keys on purpose, correct that number`,
+    );
+  }
+
+  item(item: JsonValue, list: Parameters<JsonReceiver['item']>[1]): void {
+    this.#foreign ??= list.isField ? new EtcdctlExport() : new ConsulExport();
+    const entry = this.#foreign.read(item);
+    if (entry !== null) this.#add(entry, list.line);
+  }
+
+  value(json: JsonValue): void {
+    const foreign = this.#foreign ?? emptyExportOf(json.value);
+    this.#foreign = null;
+    if (foreign !== null) return foreign.end(json);
+    const record = readRecord(json.value);
+    if (typeof record === 'string') throw rejection(json, record);
+    if (record.type === 'entry') return this.#add(record.entry, json.line);
+    if (this.#head !== null || this.#keys > 0) {
+      throw rejection(json, 'another export starts here; import each export separately');
+    }
+    this.#head = record.head;
+  }
+
+  #add({ key, value, hasLease }: ExportedEntry, line: number): void {
+    this.#isSorted &&= compareBytes(this.#lastKey, key) < 0;
+    this.#lastKey = key;
+    this.#keys++;
+    this.#entries.push({ key, value, hasLease, line, bytesRead: this.#bytesRead });
+  }
+
+  async *#counted(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
     for await (const chunk of chunks) {
-      bytesRead += chunk.length;
+      this.#bytesRead += chunk.length;
       yield chunk;
     }
   }
-  try {
-    for await (const { line, value, lineOf } of jsonValuesOf(linesOf(countedChunks()))) {
-      const content = readValue(value);
-      if (typeof content === 'string' || 'reason' in content) {
-        throw rejectionError(content, lineOf);
-      }
-      if ('revision' in content) {
-        if (head !== null || keys > 0) {
-          throw new FileContentError(
-            `line ${line}: another export starts here; import each export separately`,
-          );
-        }
-        head = content;
-        continue;
-      }
-      for (const entry of content) {
-        isSorted &&= compareBytes(lastKey, entry.key) < 0;
-        lastKey = entry.key;
-        keys++;
-        yield { key: entry.key, value: entry.value, hasLease: entry.hasLease, line, bytesRead };
-      }
-    }
-  } catch (error) {
-    if (!(error instanceof FileContentError)) throw error;
-    throw new Error(`${name}: ${error.message}`, { cause: error });
-  }
-  if (head !== null && head.keys !== keys) {
-    throw new Error(
-      `${name}: the header line has "keys":${head.keys}, but the file contains ${keys}. The file ` +
-        'was truncated or edited; if you removed keys on purpose, correct that number',
-    );
-  }
-  return { head, keys, isSorted, bytes: bytesRead };
 }
 
-/**
- * The reason why a value, or the item of its array at `index`, is rejected. If the reason starts with
- * the name of a field, the error gives that field's line.
- */
-type Rejection = string | { readonly index: number; readonly reason: string };
-
-function rejectionError(rejection: Rejection, lineOf: JsonValue['lineOf']): FileContentError {
-  const { index, reason } =
-    typeof rejection === 'string' ? { index: undefined, reason: rejection } : rejection;
-  const line = lineOf(/^"(\w+)"/.exec(reason)?.[1] ?? null, index);
-  const entry = index === undefined ? '' : `entry ${index + 1}: `;
-  return new FileContentError(`line ${line}: ${entry}${reason}`);
-}
-
-function readValue(value: unknown): ExportHeader | readonly ExportedEntry[] | Rejection {
-  if (Array.isArray(value)) return readConsulExport(value);
-  if (isEtcdctlResponse(value)) return readEtcdctlResponse(value);
-  const record = readRecord(value);
-  if (typeof record === 'string') return record;
-  return record.type === 'head' ? record.head : [record.entry];
-}
-
-/**
- * Reads the exports of other tools. Each function returns the entries, or the reason why the input
- * is rejected.
- */
-export function isEtcdctlResponse(value: unknown): value is JsonFields {
-  return isJsonObject(value) && !('key' in value) && ('header' in value || 'kvs' in value);
-}
-
-/** Reads the output of `etcdctl get -w json`: keys and values are base64, and empty fields are omitted. */
-export function readEtcdctlResponse(response: JsonFields): readonly ExportedEntry[] | Rejection {
-  const { kvs = [], more, count = 0 } = response;
-  if (!Array.isArray(kvs) || !kvs.every(isJsonObject)) return '"kvs" must be an array of objects';
-  if (more === true) {
-    return 'the etcdctl output is incomplete ("more":true); run etcdctl get without --limit';
-  }
-  if (kvs.length === 0 && Number(count) > 0) {
-    return 'the etcdctl output has no keys; run etcdctl get without --count-only';
-  }
-  // Importing the output of --keys-only would erase every value.
-  if (kvs.length > 0 && kvs.every((kv) => kv['value'] === undefined)) {
-    return (
-      'the etcdctl output has no values; run etcdctl get without --keys-only, or add "value":"" ' +
-      'to one entry if all values really are empty'
-    );
-  }
-  return readEntries(kvs, decodeBase64, 'a non-empty base64 string');
-}
-
-/**
- * Reads the output of `consul kv export`: keys are text and values are base64. Only the "flags"
- * field distinguishes it from an array of records whose values are text. Consul ignores the case of
- * field names, and its HTTP API capitalizes them.
- */
-export function readConsulExport(items: readonly unknown[]): readonly ExportedEntry[] | Rejection {
-  const records = items.map((item) => {
-    if (!isJsonObject(item)) return null;
-    return Object.fromEntries(Object.entries(item).map(([name, v]) => [name.toLowerCase(), v]));
-  });
-  if (records.length > 0 && records.every((record) => record?.['flags'] === undefined)) {
-    return (
-      'found a JSON array that is not a Consul KV export, because no entry has "flags"; write one ' +
-      `{"key":...,"value":...} object per line, for example with jq -c '.[]'`
-    );
-  }
-  for (const [index, record] of records.entries()) {
-    if (record === null) return { index, reason: 'expected a JSON object' };
-    if (typeof record['flags'] === 'number') continue;
-    return {
-      index,
-      reason: fieldTypeError('flags', 'a number in a Consul KV export', record['flags']),
-    };
-  }
-  return readEntries(records as JsonFields[], encodeUtf8, 'a non-empty string');
-}
-
-function readEntries(
-  items: readonly JsonFields[],
-  decodeKey: (text: string) => Uint8Array | null,
-  expectedKey: string,
-): readonly ExportedEntry[] | Rejection {
-  const entries: ExportedEntry[] = [];
-  for (const [index, item] of items.entries()) {
-    const [keyText, valueText] = [item['key'], item['value'] ?? ''];
-    const key = typeof keyText === 'string' && keyText !== '' ? decodeKey(keyText) : null;
-    if (key === null) return { index, reason: fieldTypeError('key', expectedKey, keyText) };
-    const value = typeof valueText === 'string' ? decodeBase64(valueText) : null;
-    if (value === null) return { index, reason: '"value" must be a base64 string' };
-    entries.push({ key, value, hasLease: hasLease(item) });
-  }
-  return entries;
+/** Detects the format of a value without items. Returns null for a line of a Conclave export. */
+function emptyExportOf(value: unknown): ForeignExport | null {
+  if (Array.isArray(value)) return new ConsulExport();
+  return isEtcdctlResponse(value) ? new EtcdctlExport() : null;
 }

@@ -1,158 +1,256 @@
 /**
  * Parses a sequence of JSON objects and arrays, each on one line or indented over several.
  *
- * `JSON.parse` does the parsing. The scanner here only finds where each value ends, and checks the
- * grammar, because the errors of JavaScript engines do not name the line.
+ * A *list* is a top-level array, or an array in one named field of a top-level object. Its items are
+ * reported one at a time and not retained, so memory use depends on the largest item, not on the file.
+ * `JSON.parse` does the parsing. The scanner only finds where each value and item ends.
  */
-import {
-  CONTAINS_NUL,
-  concatBytes,
-  decodeStrictUtf8,
-  encodeUtf8,
-  escapeText,
-  fileEncoding,
-  truncateText,
-} from '@conclave/base';
-import { JsonBounds } from './json-bounds.js';
+import { INCOMPLETE, JsonGrammar, LOOKAHEAD_LENGTH, invalid } from './json-grammar.js';
+import type { TextBlock } from './text-blocks.js';
+
+/** Large enough for a 32 MiB key-value pair, base64-encoded or escaped. */
+const VALUE_LENGTH_MAX = 256 * 1024 * 1024;
+/** A few bytes become an object, so a limit on the length alone would let `JSON.parse` take gigabytes. */
+const ITEMS_MAX = 8_000_000;
+
+const BACKSLASH = 0x5c;
+/** Includes the byte order mark, which concatenated files have at the start of each part. */
+const SPACE_BETWEEN_VALUES = /\s/;
+
+/** Consecutive text of the file, and the line on which it starts. */
+interface Span {
+  readonly line: number;
+  text: string;
+}
 
 export interface JsonValue {
   /** The line on which the value starts. */
   readonly line: number;
   readonly value: unknown;
-  /** Returns the line of a field, in the value itself or in an item of its outermost array. */
-  lineOf(field: string | null, item?: number): number;
+  readonly source: readonly Span[];
 }
 
-const EXCERPT_LENGTH = 30;
-
-/** Rejects with a `FileContentError` that names the line and the cause. */
-export async function* jsonValuesOf(lines: AsyncIterable<TextLine>): AsyncGenerator<JsonValue> {
-  const scanner = new JsonScanner();
-  for await (const line of lines) yield* scanner.scan(line);
-  scanner.end();
+export interface JsonReceiver {
+  /** `line` is the start of the top-level value, which is the list itself unless `isField` is set. */
+  item(item: JsonValue, list: { readonly line: number; readonly isField: boolean }): void;
+  /** A top-level value follows its items, and its list is empty. */
+  value(value: JsonValue): void;
 }
 
-const LITERAL = /^(true|false|null|-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?)$/;
-const WORD = /[^ \t,:[\]{}"]+/y;
+/** Returns the line of a field, or the first line of the value if it has no such field. */
+export function lineOfField({ line, source }: JsonValue, field: string): number {
+  const name = new RegExp(`"${field}"\\s*:`, 'i');
+  for (const span of source) {
+    const at = span.text.search(name);
+    if (at >= 0) return span.line + countLineEnds(span.text.slice(0, at));
+  }
+  return line;
+}
 
-class JsonScanner {
-  /** The closing brackets of the open objects and arrays. */
-  #closers: string[] = [];
-  /** What may follow. `separator` is a comma or a closing bracket. */
-  #expected: 'value' | 'name' | 'colon' | 'separator' = 'value';
-  /** The lines of the value in progress. */
-  #lines: TextLine[] = [];
+/** The text of a value or an item that has not ended yet. */
+class PartialValue {
+  readonly line: number;
+  readonly #source: Span[] = [];
   #length = 0;
-  /** The lines on which the items of its outermost array start. */
-  #itemLines: number[] = [];
-  #previous = { character: '', line: 0 };
+  /** The items of its arrays, and the objects and arrays in its fields. */
+  #items = 0;
 
-  *scan({ number, text }: TextLine): Generator<JsonValue> {
-    const whole = this.#closers.length === 0 ? tryParse(text) : undefined;
-    if (whole !== undefined) return yield { line: number, value: whole, lineOf: () => number };
-    let start = 0;
-    for (let at = 0; at < text.length; at++) {
-      const character = text[at] as string;
-      if (character === ' ' || character === '\t') continue;
-      if (this.#closers.length === 0) start = at;
-      at = this.#readToken(text, at, number);
-      this.#previous = { character, line: number };
-      if (this.#closers.length === 0)
-        yield this.#finish({ number, text: text.slice(start, at + 1) });
+  constructor(line: number) {
+    this.line = line;
+    this.resume(line);
+  }
+
+  /** Starts a span, because the items of a list were omitted. */
+  resume(line: number): void {
+    this.#source.push({ line, text: '' });
+  }
+
+  append(text: string): void {
+    (this.#source.at(-1) as Span).text += text;
+    this.#length += text.length;
+    this.checkLength(0);
+  }
+
+  checkLength(unscanned: number): void {
+    if (this.#length + unscanned <= VALUE_LENGTH_MAX) return;
+    throw invalid(this.line, 'the JSON value is longer than the limit of 256 MiB');
+  }
+
+  countItem(line: number): void {
+    if (++this.#items <= ITEMS_MAX) return;
+    throw invalid(line, 'the JSON value has more than 8,000,000 items');
+  }
+
+  parse(): JsonValue {
+    const source = this.#source;
+    return { line: this.line, source, value: JSON.parse(source.map(({ text }) => text).join('')) };
+  }
+}
+
+/** Its methods throw a `FileContentError` that names the line and the cause. */
+export class JsonScanner {
+  readonly #listField: string;
+  readonly #receiver: JsonReceiver;
+  readonly #grammar = new JsonGrammar();
+  /** The text that has not been scanned, and the line on which it starts. */
+  #text = '';
+  #line = 1;
+  /** An incomplete token is scanned again when the text has doubled, which keeps the total work linear. */
+  #rescanLength = 0;
+  #value: PartialValue | null = null;
+  /** The open list of `#value`. `depth` includes its own bracket. */
+  #list: { readonly line: number; readonly isField: boolean; readonly depth: number } | null = null;
+  #item: PartialValue | null = null;
+  /** The start of the part of `#text` that `#current` does not have yet. */
+  #from = 0;
+  /** The last field name of the top-level object, in quotes. */
+  #name = '';
+
+  constructor(listField: string, receiver: JsonReceiver) {
+    this.#listField = listField;
+    this.#receiver = receiver;
+  }
+
+  add({ text, problem }: TextBlock): void {
+    this.#text += text;
+    if (problem !== null) {
+      // An error on an earlier line is reported first.
+      this.#text = this.#text.slice(0, this.#text.lastIndexOf('\n') + 1);
+      this.#scan(true);
+      throw invalid(this.#line, problem);
     }
-    if (this.#closers.length === 0) return;
-    this.#lines.push({ number, text: text.slice(start) });
-    this.#length += text.length - start;
-    if (this.#length > LINE_BYTES_MAX) {
-      throw invalid(this.#startLine, 'the JSON value is longer than the limit of 256 MiB');
-    }
+    if (this.#text.length < this.#rescanLength) return;
+    this.#scan(false);
+    (this.#item ?? this.#value)?.checkLength(this.#text.length - LOOKAHEAD_LENGTH);
+    this.#rescanLength = Math.min(2 * this.#text.length, VALUE_LENGTH_MAX + 2 * LOOKAHEAD_LENGTH);
   }
 
   end(): void {
-    if (this.#closers.length === 0) return;
-    throw invalid(this.#startLine, 'missing closing bracket; the file may be truncated');
+    this.#scan(true);
+    if (this.#value === null) return;
+    throw invalid(this.#value.line, 'missing closing bracket; the file may be truncated');
   }
 
-  get #startLine(): number {
-    return this.#lines[0]?.number ?? 0;
+  /** Null between values, and between the items of a list. */
+  get #current(): PartialValue | null {
+    return this.#list === null ? this.#value : this.#item;
   }
 
-  /** Returns the position of the token's last character. Throws if the token is not valid here. */
-  #readToken(text: string, at: number, line: number): number {
-    this.#checkCommonMistakes(text, at, line);
-    const character = text[at] as string;
-    const closer = this.#closers.at(-1);
-    const expected = this.#expected;
-    const unexpected = (what: string, onLine = line): FileContentError =>
-      invalid(onLine, `not valid JSON: expected ${what}, found ${excerpt(text, at)}`);
-    const isEmpty = '{['.includes(this.#previous.character);
-    if (character === closer && (expected === 'separator' || isEmpty)) {
-      this.#closers.pop();
-      this.#expected = 'separator';
-    } else if (expected === 'separator') {
-      // The missing character belongs after the previous token, which may be on an earlier line.
-      const onLine = '}]'.includes(character) ? line : this.#previous.line;
-      if (character !== ',') throw unexpected(`"," or "${closer}"`, onLine);
-      this.#expected = closer === '}' ? 'name' : 'value';
-    } else if (expected === 'colon') {
-      if (character !== ':') throw unexpected('":"');
-      this.#expected = 'value';
-    } else if (expected === 'name') {
-      if (character !== '"') throw unexpected('a field name in double quotes');
-      this.#expected = 'colon';
-      return endOfString(text, at, line);
-    } else {
-      const isItem = closer === ']' && this.#closers.length <= 2;
-      if (isItem) this.#itemLines.push(line);
-      this.#expected = character === '{' ? 'name' : character === '[' ? 'value' : 'separator';
-      if (character === '"') return endOfString(text, at, line);
-      if (character === '{' || character === '[') this.#closers.push(character === '{' ? '}' : ']');
-      else {
-        WORD.lastIndex = at;
-        const [word = ''] = WORD.exec(text) ?? [];
-        if (!LITERAL.test(word)) throw unexpected('a value');
-        return at + word.length - 1;
+  #scan(isLast: boolean): void {
+    const text = this.#text;
+    const limit = isLast ? text.length : text.length - LOOKAHEAD_LENGTH;
+    let at = 0;
+    while (at < limit) {
+      const character = text[at] as string;
+      if (character === '\n') this.#line++;
+      if (this.#isSpace(character)) {
+        at++;
+        continue;
       }
+      const end = this.#readFlatObject(text, at) ?? this.#readToken(text, at, isLast);
+      if (end === INCOMPLETE) break;
+      at = end;
     }
-    return at;
+    this.#current?.append(text.slice(this.#from, at));
+    this.#from = 0;
+    this.#text = text.slice(at);
   }
 
-  #checkCommonMistakes(text: string, at: number, line: number): void {
-    const character = text[at] as string;
-    if (character === '#' || text.startsWith('//', at) || text.startsWith('/*', at)) {
-      throw invalid(line, 'JSON does not allow comments; remove the comment');
-    }
-    const isTopLevel = this.#closers.length === 0;
-    const followsComma = this.#previous.character === ',';
-    if (isTopLevel ? character === ',' : followsComma && '}]'.includes(character)) {
-      const commaLine = isTopLevel ? line : this.#previous.line;
-      throw invalid(commaLine, 'JSON does not allow a trailing comma; remove the comma');
-    }
-    if (isTopLevel && character !== '{' && character !== '[') {
-      throw invalid(line, `expected a JSON object, found ${excerpt(text, at)}`);
-    }
+  #isSpace(character: string): boolean {
+    if (character === ' ' || character === '\n' || character === '\t') return true;
+    return this.#value === null && character !== '{' && SPACE_BETWEEN_VALUES.test(character);
   }
 
-  #finish(last: TextLine): JsonValue {
-    const [lines, itemLines] = [[...this.#lines, last], this.#itemLines];
-    [this.#lines, this.#itemLines, this.#length, this.#expected] = [[], [], 0, 'value'];
-    const line = (lines[0] as TextLine).number;
-    const lineOf = (field: string | null, item?: number): number => {
-      const [from = line, to = Infinity] =
-        item === undefined ? [] : itemLines.slice(item, item + 2);
-      if (field === null) return from;
-      const name = new RegExp(`"${field}"\\s*:`, 'i');
-      const found = lines.find(
-        ({ number, text }) => number >= from && number < to && name.test(text),
-      );
-      return found?.number ?? from;
-    };
-    return { line, lineOf, value: JSON.parse(lines.map(({ text }) => text).join('\n')) };
+  /**
+   * Reads a value or an item at once if it is a valid object without nesting, as the entries of all
+   * formats are. Returns the position after it, or null if its tokens must be read.
+   */
+  #readFlatObject(text: string, at: number): number | null {
+    if (text[at] !== '{' || this.#current !== null || this.#grammar.expected !== 'value')
+      return null;
+    const end = endOfFlatObject(text, at);
+    if (end === null) return null;
+    const span = { line: this.#line, text: text.slice(at, end) };
+    const value = tryParse(span.text);
+    if (value === undefined) return null;
+    this.#line += countLineEnds(span.text);
+    this.#grammar.skipObject(this.#line);
+    this.#report({ line: span.line, value, source: [span] });
+    return end;
+  }
+
+  #readToken(text: string, at: number, isLast: boolean): number {
+    const { closers, expected } = this.#grammar;
+    const depth = closers.length;
+    const isInArray = closers[depth - 1] === ']';
+    const end = this.#grammar.readToken(text, at, this.#line, isLast);
+    if (end === INCOMPLETE) return end;
+    if (expected === 'name' && depth === 1) this.#name = text.slice(at, end);
+    if (expected === 'value' && closers.length >= depth) {
+      if (this.#current === null) this.#start(at);
+      else if (isInArray || closers.length > depth) this.#current.countItem(this.#line);
+    }
+    const [value, list, item] = [this.#value as PartialValue, this.#list, this.#item];
+    if (list === null) {
+      if (text[at] === '[' && this.#isList(depth)) {
+        value.append(text.slice(this.#from, end));
+        this.#list = { line: value.line, isField: depth > 0, depth: depth + 1 };
+      }
+    } else if (closers.length < list.depth) {
+      this.#list = null;
+      this.#from = at;
+      value.resume(this.#line);
+    } else if (closers.length === list.depth && item !== null) {
+      this.#item = null;
+      this.#finish(item, text, end);
+    }
+    if (closers.length === 0) {
+      this.#value = null;
+      this.#finish(value, text, end);
+    }
+    return end;
+  }
+
+  /** Reports whether an array that starts within `depth` brackets is a list. */
+  #isList(depth: number): boolean {
+    return depth === 0 || (depth === 1 && JSON.parse(this.#name) === this.#listField);
+  }
+
+  #start(at: number): void {
+    if (this.#list === null) this.#value = new PartialValue(this.#line);
+    else this.#item = new PartialValue(this.#line);
+    this.#from = at;
+  }
+
+  #finish(partial: PartialValue, text: string, end: number): void {
+    partial.append(text.slice(this.#from, end));
+    this.#report(partial.parse());
+  }
+
+  #report(value: JsonValue): void {
+    if (this.#list === null) this.#receiver.value(value);
+    else this.#receiver.item(value, this.#list);
   }
 }
 
-function excerpt(text: string, at: number): string {
-  return `"${escapeText(truncateText(text.slice(at, at + 2 * EXCERPT_LENGTH), EXCERPT_LENGTH))}"`;
+/** Returns the position after the object at `start`, or null if it is nested or does not end in `text`. */
+function endOfFlatObject(text: string, start: number): number | null {
+  for (let at = start + 1; at < text.length; at++) {
+    const character = text[at];
+    if (character === '}') return at + 1;
+    if (character === '{' || character === '[') return null;
+    if (character !== '"') continue;
+    do at = text.indexOf('"', at + 1);
+    while (at >= 0 && isEscaped(text, at));
+    if (at < 0) return null;
+  }
+  return null;
+}
+
+function isEscaped(text: string, at: number): boolean {
+  let start = at;
+  while (text.charCodeAt(start - 1) === BACKSLASH) start--;
+  return (at - start) % 2 === 1;
 }
 
 function tryParse(text: string): unknown {
@@ -163,122 +261,8 @@ function tryParse(text: string): unknown {
   }
 }
 
-/** Returns the position of the quote that closes the string at `start`. Throws if it is invalid. */
-function endOfString(text: string, start: number, line: number): number {
-  for (let at = start + 1; at < text.length; at++) {
-    const character = text[at] as string;
-    if (character === '"') return at;
-    if (character < ' ') {
-      throw invalid(line, 'a string contains a tab or a control character; write it as an escape');
-    }
-    if (character !== '\\' || ++at === text.length) continue;
-    if (!/^(["\\/bfnrt]|u[\da-fA-F]{4})/.test(text.slice(at, at + 5))) {
-      throw invalid(line, `invalid escape at ${excerpt(text, at - 1)}; write a backslash as \\\\`);
-    }
-  }
-  throw invalid(line, 'unterminated string; the file may be truncated');
-}
-
-function invalid(line: number, reason: string): FileContentError {
-  return new FileContentError(`line ${line}: ${reason}`);
-}
-
-// Splits a stream of chunks into lines of text. Accepts the same encodings as `fileText`,
-// and LF, CRLF or CR line endings.
-
-declare class TextDecoder {
-  constructor(encoding: string, options: { fatal: boolean });
-  decode(bytes?: Uint8Array, options?: { stream: boolean }): string;
-}
-
-/** Large enough for a 32 MiB key-value pair, base64-encoded or escaped. */
-export const LINE_BYTES_MAX = 256 * 1024 * 1024;
-/** A longer line is checked for NUL bytes before its end, which a device or a sparse file may not have. */
-const UNCHECKED_BYTES_MAX = 1024 * 1024;
-const LF = 10;
-const CR = 13;
-const BYTE_ORDER_MARK = '\ufeff';
-const UTF16_MARK_BYTES = 2;
-
-/** The contents of a file are invalid, as opposed to unreadable. */
-export class FileContentError extends Error {}
-
-export interface TextLine {
-  /** Starts at 1. */
-  readonly number: number;
-  readonly text: string;
-}
-
-/** Skips blank lines. Rejects with a `FileContentError` if a line exceeds a limit or is not valid text. */
-export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<TextLine, void> {
-  let parts: Uint8Array[] = [];
-  let pendingBytes = 0;
-  let number = 0;
-  let afterCr = false;
-  const bounds = new JsonBounds();
-  function check(bytes: Uint8Array): void {
-    const hasNul = pendingBytes > UNCHECKED_BYTES_MAX && bytes.includes(0);
-    const problem = hasNul ? CONTAINS_NUL : bounds.add(bytes);
-    if (problem !== null) throw invalid(number + 1, problem);
-  }
-  function* finishLine(last: Uint8Array): Generator<TextLine> {
-    check(last);
-    const text = decodeStrictUtf8(parts.length === 0 ? last : concatBytes([...parts, last]));
-    parts = [];
-    pendingBytes = 0;
-    number++;
-    if (text === null) {
-      throw new FileContentError(`line ${number}: not valid UTF-8; save the file as UTF-8`);
-    }
-    if (text.includes('\0')) throw new FileContentError(`line ${number}: ${CONTAINS_NUL}`);
-    if (text.trim() === '') return;
-    // Concatenated files have a byte-order mark at the start of each part.
-    yield { number, text: text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text };
-  }
-  for await (const chunk of toUtf8(chunks)) {
-    let start = 0;
-    for (let at = 0; at < chunk.length; at++) {
-      const byte = chunk[at];
-      if (byte === CR || byte === LF) {
-        if (byte === CR || !afterCr) yield* finishLine(chunk.subarray(start, at));
-        start = at + 1;
-      }
-      afterCr = byte === CR;
-    }
-    check(chunk.subarray(start));
-    pendingBytes += chunk.length - start;
-    if (pendingBytes > LINE_BYTES_MAX) {
-      throw new FileContentError(`line ${number + 1}: longer than the limit of 256 MiB`);
-    }
-    if (start < chunk.length) parts.push(chunk.subarray(start));
-  }
-  if (pendingBytes > 0) yield* finishLine(new Uint8Array(0));
-}
-
-/** Converts UTF-16 to UTF-8, and passes any other input through. */
-async function* toUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
-  /** The start of the input, until it is long enough to identify the encoding. */
-  let start: Uint8Array | null = new Uint8Array(0);
-  let decoder: TextDecoder | null = null;
-  for await (let chunk of chunks) {
-    if (start !== null) {
-      start = concatBytes([start, chunk]);
-      if (start.length < UTF16_MARK_BYTES) continue;
-      const encoding = fileEncoding(start);
-      if (encoding !== 'utf-8') decoder = new TextDecoder(encoding, { fatal: true });
-      [chunk, start] = [start, null];
-    }
-    yield decoder === null ? chunk : transcode(decoder, chunk);
-  }
-  if (decoder !== null) transcode(decoder, undefined);
-  else if (start !== null) yield start;
-}
-
-/** An undefined `chunk` marks the end of the input. */
-function transcode(decoder: TextDecoder, chunk: Uint8Array | undefined): Uint8Array {
-  try {
-    return encodeUtf8(decoder.decode(chunk, { stream: chunk !== undefined }));
-  } catch {
-    throw new FileContentError('not valid UTF-16; the file may be truncated or binary');
-  }
+function countLineEnds(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) count++;
+  return count;
 }
