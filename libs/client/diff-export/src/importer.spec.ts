@@ -1,5 +1,6 @@
-import { encodeUtf8 } from '@conclave/base';
-import { ImportBatch, isLarge } from './importer.js';
+import { decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { TxnResponse } from '@conclave/wire';
+import { ImportBatch, type ImportStore, Importer, isLarge } from './importer.js';
 
 const rules = { onlyAbsent: false, dryRun: false };
 const entry = (key: string, bytes = 1): { key: Uint8Array; value: Uint8Array } => {
@@ -14,4 +15,28 @@ test('limits a batch by operations and bytes, and rejects a duplicate key', () =
   expect(large.add(entry('a', 300_000))).toBe(true);
   expect(large.add(entry('b', 300_000))).toBe(false);
   expect([isLarge(entry('a', 500_000)), isLarge(entry('a', 600_000))]).toEqual([false, true]);
+});
+
+test('sends transactions concurrently, except that writes of one key stay in order', async () => {
+  const sent: string[] = [];
+  let release = (): void => undefined;
+  const released = new Promise<void>((resolve) => (release = resolve));
+  const responseTxn = TxnResponse.create({});
+  const store: ImportStore = {
+    getKey: async () => null,
+    commit: async (_request, entries) => {
+      sent.push(entries.map(({ key, value }) => decodeUtf8(key) + value.length).join());
+      await released;
+      const response = { $case: 'responseTxn', responseTxn } as const;
+      return TxnResponse.create({ responses: [{ response }] });
+    },
+  };
+  const importer = new Importer(store, rules, { txnOps: 3, concurrency: 8 }, () => undefined);
+  for (const one of [entry('b', 1), entry('a', 1), entry('b', 2), entry('c', 1)])
+    await importer.add({ ...one, hasLease: false });
+  const flushed = importer.flush();
+  expect(sent).toEqual(['b1', 'a1', 'c1']);
+  release();
+  await flushed;
+  expect(sent).toEqual(['b1', 'a1', 'c1', 'b2']);
 });

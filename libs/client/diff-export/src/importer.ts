@@ -29,10 +29,7 @@ export interface ImportStore {
 export interface ImportLimits {
   /** The maximum number of operations per transaction. */
   readonly txnOps: number;
-  /**
-   * The maximum number of transactions in flight. They can be reordered, so this must be 1 unless
-   * all keys are unique.
-   */
+  /** The maximum number of transactions in flight. Writes of the same key stay in order. */
   readonly concurrency: number;
 }
 
@@ -42,7 +39,7 @@ export class Importer {
   readonly #rules: ImportRules;
   readonly #limits: ImportLimits;
   /** Oldest first. */
-  readonly #inFlight: Promise<void>[] = [];
+  readonly #inFlight: { readonly batch: ImportBatch; readonly written: Promise<void> }[] = [];
   #batch: ImportBatch;
   readonly #onWritten: (key: Uint8Array) => void;
 
@@ -69,14 +66,14 @@ export class Importer {
     } else if (!this.#batch.add(entry)) {
       this.#send();
       this.#batch.add(entry);
-      if (this.#inFlight.length >= this.#limits.concurrency) await this.#inFlight.shift();
+      if (this.#inFlight.length >= this.#limits.concurrency) await this.#inFlight.shift()?.written;
     }
   }
 
   /** Waits until every added entry has been written. */
   async flush(): Promise<void> {
     this.#send();
-    while (this.#inFlight.length > 0) await this.#inFlight.shift();
+    while (this.#inFlight.length > 0) await this.#inFlight.shift()?.written;
   }
 
   #send(): void {
@@ -86,11 +83,14 @@ export class Importer {
     const written = this.#write(batch);
     // The promise is awaited later. Prevent an unhandled rejection until then.
     written.catch(() => undefined);
-    this.#inFlight.push(written);
+    this.#inFlight.push({ batch, written });
   }
 
   async #write(batch: ImportBatch): Promise<void> {
     const { entries } = batch;
+    // The cluster can reorder the transactions in flight.
+    const earlier = this.#inFlight.filter((other) => batch.sharesKeyWith(other.batch));
+    if (earlier.length > 0) await Promise.all(earlier.map(({ written }) => written));
     const outcomes = batch.outcomes(await this.#store.commit(batch.request, entries));
     entries.forEach(({ key }, at) => {
       this.#count(key, assertDefined(outcomes[at], 'the transaction returns one response per key'));

@@ -25,6 +25,11 @@ export class TxnBatch<Entry extends { readonly key: Uint8Array }> {
     return this.#entries;
   }
 
+  sharesKeyWith(other: TxnBatch<Entry>): boolean {
+    for (const name of this.#keys) if (other.#keys.has(name)) return true;
+    return false;
+  }
+
   /** Returns false if the entry must go into the next batch. An empty batch accepts any entry. */
   add(entry: Entry): boolean {
     const name = toByteString(entry.key);

@@ -20,6 +20,8 @@ import { UsageError } from '../../shared/subcommand/errors.js';
 import type { KeyRange } from '../../shared/subcommand/key-selection.js';
 import { keyAt, keysOf } from './key-pages.js';
 
+/** The number of transactions in flight. */
+export const CONCURRENCY = 4;
 const TRIES = 30;
 const RETRY_MS = 500;
 const TXN_OPS_MAX = 100_000;

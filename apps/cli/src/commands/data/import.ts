@@ -26,7 +26,7 @@ import { ALL_KEYS, type KeyRange } from '../../shared/subcommand/key-selection.j
 import { type NativeContext, nativeCommand } from '../../shared/subcommand/native-command.js';
 import { ProgressBar } from '../../shared/terminal/progress-bar.js';
 import { IMPORT } from './flags.js';
-import { RetryingImportStore, keysNotIn, readTxnOps } from './import-store.js';
+import { CONCURRENCY, RetryingImportStore, keysNotIn, readTxnOps } from './import-store.js';
 
 interface ImportOptions {
   readonly path: string;
@@ -37,9 +37,6 @@ interface ImportOptions {
   readonly allowsAllKeys: boolean;
   readonly txnOps: number;
 }
-
-/** The number of transactions in flight. */
-const CONCURRENCY = 4;
 
 function readImport(flags: Flags): ImportOptions {
   const [path, more] = flags.words;
@@ -97,9 +94,8 @@ async function importKeys(
     out.line(text);
   };
   try {
-    const width = facts.isSorted ? CONCURRENCY : 1;
     const store = new RetryingImportStore(endpoints);
-    const importer = new Importer(store, rules, { txnOps, concurrency: width }, (key) =>
+    const importer = new Importer(store, rules, { txnOps, concurrency: CONCURRENCY }, (key) =>
       report('put', key),
     );
     for await (const entry of entriesOf(input, renaming)) {
@@ -187,7 +183,7 @@ export async function* entriesOf(
 ): AsyncGenerator<ImportEntry, void> {
   for await (const entry of readImportFile(input.name, input.chunks())) {
     const key = newName(entry, renaming);
-    if (key !== null) yield { ...entry, key };
+    if (key !== null) yield key === entry.key ? entry : { ...entry, key };
   }
 }
 
