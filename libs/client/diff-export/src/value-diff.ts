@@ -74,7 +74,7 @@ function entireValueDiff(bytes: Uint8Array, mark: string): readonly string[] {
   const text = decodeEditableText(bytes);
   if (text === null) return [`(binary: ${sizeText(bytes)})`];
   const lines = (indentedJson(text) ?? terminated(text)).slice(0, -1).split('\n');
-  const shown = shownLines(lines.slice(0, LINES_MAX).map((line) => mark + line));
+  const shown = lines.slice(0, LINES_MAX).map((line) => changedLine(mark + line));
   const more = lines.length - shown.length;
   return more === 0 ? shown : [...shown, `(${more} more ${more === 1 ? 'line' : 'lines'})`];
 }
@@ -93,15 +93,16 @@ function shownLines(lines: readonly string[]): readonly string[] {
   return lines.map((line, at) => {
     if (line.startsWith(' ')) return escapeText(line);
     const look = looks[at] as string;
-    let text = line;
-    if (removed?.has(look) && added?.has(look)) {
-      text = text.replace(line === line.normalize() ? INVISIBLE : /[^ -~]/gu, escaped);
-    }
-    const end = text.trimEnd().length;
-    text =
-      text.slice(0, end).replace(UNUSUAL_SPACES, escaped) + text.slice(end).replace(/./gs, escaped);
-    return escapeText(text);
+    if (!removed?.has(look) || !added?.has(look)) return changedLine(line);
+    return changedLine(line.replace(line === line.normalize() ? INVISIBLE : /[^ -~]/gu, escaped));
   });
+}
+
+/** Also escapes unusual and trailing spaces. */
+function changedLine(line: string): string {
+  const end = line.trimEnd().length;
+  const trailing = end === line.length ? '' : line.slice(end).replace(/./gs, escaped);
+  return escapeText(line.slice(0, end).replace(UNUSUAL_SPACES, escaped) + trailing);
 }
 
 function appearance(line: string): string {

@@ -45,6 +45,8 @@ export function kubernetesFormat(value: Uint8Array): KubernetesFormat | null {
     const type = content instanceof Uint8Array ? lastFields(content) : null;
     return objectFormat('protobuf', textAt(type, 1), textAt(type, 2));
   }
+  // The encrypted format starts with the same letter as the protobuf format.
+  if (value[0] !== OPENING_BRACE && value[0] !== MAGIC[0]) return null;
   const header = decodeUtf8(value.subarray(0, HEADER_BYTES));
   if (JSON_SECRET.test(header)) return objectFormat('json', 'v1', 'Secret');
   if (value[0] === OPENING_BRACE) return jsonFormat(decodeStrictUtf8(value) ?? '');
