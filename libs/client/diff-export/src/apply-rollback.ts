@@ -1,6 +1,6 @@
 /**
- * Writes the steps of a rollback, one transaction at a time. Each key has its own comparison, so a
- * conflict skips only that key, and the store may repeat a request after a failover.
+ * Writes the steps of a rollback. Each key has its own comparison, so a conflict skips only that key, and
+ * the store may repeat a request after a failover.
  */
 import { encodeUtf8, escapeBytes, hexId } from '@conclave/base';
 import {
@@ -38,26 +38,40 @@ export interface StepResult {
 const KUBERNETES_PREFIX = encodeUtf8('/registry/');
 
 /**
- * Yields the results of each transaction. If the caller stops iterating, the remaining steps are not
- * written. `txnOps` is the cluster's limit on operations per transaction.
+ * Yields the results of each transaction, in order. `txnOps` is the cluster's limit on operations per
+ * transaction, and `concurrency` limits the transactions in flight. If the caller stops iterating or a
+ * transaction fails, no further one starts. The results of those in flight are yielded before the error.
  *
- * `steps` is iterated twice. The steps that free space come first, so the prefix stays within any quota
- * that the result fits.
+ * `steps` is iterated twice. The steps that free space are written first, so the prefix stays within any
+ * quota that the result fits.
  */
 export async function* applyRollback(
   store: RollbackStore,
   steps: Iterable<RollbackStep>,
   txnOps: number,
+  concurrency = 1,
 ): AsyncGenerator<readonly StepResult[], void> {
-  let batch = new TxnBatch(txnOps, sizeOf);
-  for (const step of growingLast(steps)) {
-    const needsOwnRevision = batch.entries.length > 0 && beginsWith(step.key, KUBERNETES_PREFIX);
-    if (!needsOwnRevision && batch.add(step)) continue;
-    yield await write(store, batch.entries);
-    batch = new TxnBatch(txnOps, sizeOf);
-    batch.add(step);
+  /** Oldest first. */
+  const inFlight: Promise<StepResult[]>[] = [];
+  try {
+    let mayFreeSpace = true;
+    for (const batch of batchesOf(growingLast(steps), txnOps)) {
+      // The cluster can reorder transactions, so one that needs space waits for those that free it.
+      const limit = mayFreeSpace && batch.at(-1)?.grows === true ? 0 : concurrency - 1;
+      mayFreeSpace = batch[0]?.grows === false;
+      while (inFlight.length > limit) yield await (inFlight.shift() as Promise<StepResult[]>);
+      const written = write(store, batch, inFlight.at(-1));
+      // The promise is awaited later. Prevent an unhandled rejection until then.
+      written.catch(() => undefined);
+      inFlight.push(written);
+    }
+    while (inFlight.length > 0) yield await (inFlight.shift() as Promise<StepResult[]>);
+  } catch (error) {
+    for (const result of await Promise.allSettled(inFlight)) {
+      if (result.status === 'fulfilled') yield result.value;
+    }
+    throw error;
   }
-  if (batch.entries.length > 0) yield await write(store, batch.entries);
 }
 
 function* growingLast(steps: Iterable<RollbackStep>): Generator<RollbackStep, void> {
@@ -65,8 +79,30 @@ function* growingLast(steps: Iterable<RollbackStep>): Generator<RollbackStep, vo
   for (const step of steps) if (step.grows) yield step;
 }
 
-/** Waits while the write rate limit of a quota rejects the transaction. */
-async function commit(store: RollbackStore, steps: readonly RollbackStep[]): Promise<TxnResponse> {
+function* batchesOf(
+  steps: Iterable<RollbackStep>,
+  txnOps: number,
+): Generator<readonly RollbackStep[], void> {
+  let batch = new TxnBatch(txnOps, sizeOf);
+  for (const step of steps) {
+    const needsOwnRevision = batch.entries.length > 0 && beginsWith(step.key, KUBERNETES_PREFIX);
+    if (!needsOwnRevision && batch.add(step)) continue;
+    yield batch.entries;
+    batch = new TxnBatch(txnOps, sizeOf);
+    batch.add(step);
+  }
+  if (batch.entries.length > 0) yield batch.entries;
+}
+
+/**
+ * Waits while the write rate limit of a quota rejects the transaction. It repeats the transaction only after
+ * the `previous` one has finished, so that they do not compete for the rate.
+ */
+async function commit(
+  store: RollbackStore,
+  steps: readonly RollbackStep[],
+  previous?: Promise<unknown>,
+): Promise<TxnResponse> {
   const request = TxnRequest.create({ success: steps.map(toOperation) });
   const puts = steps.flatMap(({ key, target }) => (target ? [{ key, value: target.value }] : []));
   for (let tries = 1; ; tries++) {
@@ -74,6 +110,7 @@ async function commit(store: RollbackStore, steps: readonly RollbackStep[]): Pro
       return await store.commit(request, puts);
     } catch (error) {
       if (!isError(error, QuotaError.RATE_LIMITED) || tries === RATE_LIMIT_TRIES) throw error;
+      await previous;
       await store.pause(RATE_LIMIT_PAUSE_MS);
     }
   }
@@ -108,10 +145,14 @@ async function explainDenial(
   return denial;
 }
 
-async function write(store: RollbackStore, steps: readonly RollbackStep[]): Promise<StepResult[]> {
+async function write(
+  store: RollbackStore,
+  steps: readonly RollbackStep[],
+  previous?: Promise<unknown>,
+): Promise<StepResult[]> {
   let response: TxnResponse;
   try {
-    response = await commit(store, steps);
+    response = await commit(store, steps, previous);
   } catch (error) {
     if (isError(error, EtcdError.PERMISSION_DENIED)) throw await explainDenial(store, steps, error);
     if (!isError(error, EtcdError.LEASE_NOT_FOUND)) throw error;

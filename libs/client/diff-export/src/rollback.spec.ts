@@ -1,5 +1,11 @@
-import { encodeUtf8 } from '@conclave/base';
-import { KeyValue, type Moment, type MomentsRequest, TxnResponse } from '@conclave/wire';
+import { decodeUtf8, encodeUtf8 } from '@conclave/base';
+import {
+  KeyValue,
+  type Moment,
+  type MomentsRequest,
+  QuotaError,
+  TxnResponse,
+} from '@conclave/wire';
 import { type StepResult, applyRollback } from './apply-rollback.js';
 import { type RollbackStep, type RollbackStore, revisionAtTime } from './rollback.js';
 
@@ -39,6 +45,50 @@ test.each([
 test('a key that an earlier attempt has written is not a conflict', async () => {
   const results = (await transactions([step('written'), step('other', 2)])).flat();
   expect(results.map(({ outcome }) => outcome)).toEqual(['restored', 'conflict']);
+});
+
+describe('with several transactions in flight', () => {
+  /** Rolls back one key per transaction. `fail` returns the error of an attempt, if any. */
+  async function run(steps: RollbackStep[], fail: (key: string) => string | null = () => null) {
+    const events: string[] = [];
+    const recording: RollbackStore = {
+      ...store,
+      commit: async (request, entries) => {
+        const key = decodeUtf8(entries[0]!.key);
+        events.push(`send ${key}`);
+        const response = await store.commit(request, entries);
+        const failure = fail(key);
+        if (failure !== null) throw new Error(failure);
+        return response;
+      },
+    };
+    try {
+      for await (const [result] of applyRollback(recording, steps, 2, 2))
+        events.push(`yield ${decodeUtf8(result!.key)}`);
+    } catch (error) {
+      events.push((error as Error).message);
+    }
+    return events.join(', ');
+  }
+
+  test('the steps that free space finish before the first that needs it starts', async () => {
+    const shrinking = ['c', 'd'].map((key) => ({ ...step(key), grows: false }));
+    expect(await run([step('a'), step('b'), ...shrinking])).toBe(
+      'send c, send d, yield c, yield d, send a, send b, yield a, yield b',
+    );
+  });
+
+  test('a failure starts no further one, and follows the results of those in flight', async () => {
+    const steps = [step('a'), step('b'), step('c')];
+    const events = await run(steps, (key) => (key === 'a' ? 'failed' : null));
+    expect(events).toBe('send a, send b, yield b, failed');
+  });
+
+  test('only the oldest one is repeated while a rate limit rejects them', async () => {
+    let rejections = 4;
+    const fail = (): string | null => (rejections-- > 0 ? QuotaError.RATE_LIMITED : null);
+    expect(await run([step('a'), step('b')], fail)).toMatch(/^send a, send b(, send a){3}, /);
+  });
 });
 
 /** Revision metadata with 100 revisions per second. */

@@ -31,7 +31,9 @@ test('returns its steps in order, and distinguishes an empty value from a deleti
     },
   ];
   const file = new PlanFile();
-  for (const step of steps) file.add(step);
-  expect([...file].map(comparable)).toEqual(steps.map(comparable));
+  const severalBlocks = Array.from({ length: 1_000 }, () => steps).flat();
+  for (const step of severalBlocks) file.add(step);
+  file.flush();
+  expect([...file].map(comparable)).toEqual(severalBlocks.map(comparable));
   file.close();
 });

@@ -7,6 +7,7 @@
 import { escapeBytes, escapeText, formatCount, hexId, shellWord } from '@conclave/base';
 import {
   type PlannedChange,
+  type RollbackStep,
   type RollbackStore,
   SKIP_REASON_TEXTS,
   type SkipReason,
@@ -24,7 +25,7 @@ import { type NativeContext, nativeCommand } from '../../shared/subcommand/nativ
 import { progressBar } from '../../shared/terminal/progress-bar.js';
 import { readLine } from '../../shared/terminal/standard-input.js';
 import { changeJson, changeText, diffStyle } from '../data/change-text.js';
-import { RetryingImportStore } from '../data/import-store.js';
+import { CONCURRENCY, RetryingImportStore } from '../data/import-store.js';
 import { CompactedError, keysOf, newestRevision } from '../data/key-pages.js';
 import { ROLLBACK } from './flags.js';
 import { type EarlierState, withEarlierState } from './earlier-state.js';
@@ -72,6 +73,7 @@ class Rollback {
   readonly #options: RollbackOptions;
   readonly #store: RollbackStore;
   readonly #plan = new PlanFile();
+  readonly #undoLeases = new Set<bigint>();
 
   constructor(context: NativeContext, options: RollbackOptions) {
     this.#context = context;
@@ -108,11 +110,7 @@ class Rollback {
       '--to-revision',
       revision,
     ];
-    const leases = new Set<bigint>();
-    for (const step of this.#plan) {
-      const lease = leaseToUndo(step);
-      if (lease !== 0n && leases.add(lease).size > UNDO_LEASES_MAX) break;
-    }
+    const leases = this.#undoLeases;
     const listed = leases.size > UNDO_LEASES_MAX ? 'all' : [...leases].map(hexId).join();
     if (listed !== '') words.push('--delete-leased', listed);
     const txnOps = this.#context.flags.given('max-txn-ops');
@@ -132,7 +130,7 @@ class Rollback {
     try {
       for await (const change of planRollback(this.#store, states, rules)) {
         if (change.skipReason === null) {
-          this.#plan.add(stepOf(change));
+          this.#addStep(stepOf(change));
           counts[change.after === null ? 'deleted' : 'restored']++;
           if (!out.gone) out.line(await this.#changeEntry(change));
         } else {
@@ -145,8 +143,15 @@ class Rollback {
       const text = 'the history was compacted during the preview; run the command again';
       throw new Error(`${text}. Nothing was changed`, { cause: error });
     }
+    this.#plan.flush();
     out.flush();
     return { source, targetRevision, revision, counts };
+  }
+
+  #addStep(step: RollbackStep): void {
+    this.#plan.add(step);
+    const lease = leaseToUndo(step);
+    if (lease !== 0n && this.#undoLeases.size <= UNDO_LEASES_MAX) this.#undoLeases.add(lease);
   }
 
   #confirm({ counts, targetRevision }: Preview): void {
@@ -163,7 +168,7 @@ class Rollback {
     const { out, err } = this.#context;
     const counts = { ...preview.counts, restored: 0, deleted: 0 };
     const bar = progressBar('rolling back', err, (keys) => formatCount(keys, 'key'));
-    const transactions = applyRollback(this.#store, this.#plan, this.#options.txnOps);
+    const transactions = applyRollback(this.#store, this.#plan, this.#options.txnOps, CONCURRENCY);
     let done = 0;
     try {
       for await (const results of transactions) {
