@@ -149,8 +149,15 @@ function hasDuplicate(ops: readonly RequestOp[]): boolean {
   if (ops.length < 2 && ops[0]?.request?.$case !== 'requestTxn') return false;
   const keys: ByteString[] = [];
   const branch = branchOf(ops, keys);
-  if (branch.deletes.length + branch.nested.length === 0) return new Set(keys).size < keys.length;
+  if (!hasDeletes(branch)) {
+    if (new Set(keys).size === keys.length) return false;
+    if (branch.nested.length === 0) return true;
+  }
   return !visit(branch, new KeyCoverage(keys));
+}
+
+function hasDeletes({ deletes, nested }: Branch): boolean {
+  return deletes.length > 0 || nested.some((pair) => pair.some(hasDeletes));
 }
 
 /** Also appends the key of each put to `keys`. */
