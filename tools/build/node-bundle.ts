@@ -5,6 +5,7 @@ import { type Plugin, type StdinOptions, build } from 'esbuild';
 import { ROOT, readJson, writeAtomically } from '../workspace/files.js';
 import type { Manifest } from '../workspace/packages.js';
 import { buildCommit } from './commit.js';
+import { directImports } from './direct-imports.js';
 
 /** The values of the compile-time constants that select a test build. */
 export interface BuildVariant {
@@ -90,7 +91,7 @@ export function bundleLibraries(folder: string, variant: BuildVariant): Promise<
 
 /** Many processes never use these modules, and most `conclavectl` commands use none of them. */
 const LAZY_MODULES =
-  /^(node:(child_process|crypto|(dns|fs|inspector)\/promises|tls)|pprof-format|yaml)$/;
+  /^(node:(child_process|crypto|dns|(dns|fs|inspector)\/promises|os|readline|tls)|pprof-format|yaml)$/;
 
 /** Loads each of the LAZY_MODULES when one of its exports is first read. */
 const LAZY_IMPORTS: Plugin = {
@@ -118,6 +119,15 @@ const MEMOIZED_TO_ESM = [
   'var __copies = new Map(), __toESM = (mod, mode) => mod?.__esModule ? __copy(mod, mode) :',
   '__copies.get(mod) ?? __copies.set(mod, __copy(mod, mode)).get(mod), __copy = ',
 ].join(' ');
+
+/**
+ * esbuild wraps each module that is evaluated on demand in an object whose only method has the module's
+ * path as its name. V8 creates a hidden class for each name at every start, so all get the same name.
+ */
+const MODULE_WRAPPER = /(?<== __(?:esm|commonJS)\(\{\n +)"[^"\n]+"(?=\()/g;
+
+/** Unlike a server, a command uses a small part of its bundle. */
+const CLI_BUNDLE = 'conclavectl.program.js';
 
 /** Writes `outFile` and its source map, from a file or from source text. Returns the input files. */
 export async function bundleForNode(
@@ -155,6 +165,7 @@ export async function bundleForNode(
     external: [...Object.keys(dependencies), 'bufferutil', 'utf-8-validate'],
     plugins: [INLINE_ROCKSDB, EXTERNAL_S3_CLIENT, LAZY_IMPORTS].concat(
       typeof entry === 'string' ? [EXTERNAL_LIBRARIES] : [],
+      path.basename(outFile) === CLI_BUNDLE ? [directImports()] : [],
     ),
     logLevel: 'warning',
     // An inline source map would double the bytes that each start reads.
@@ -162,7 +173,10 @@ export async function bundleForNode(
     sourcesContent: false,
     legalComments: 'none',
   });
-  const code = fs.readFileSync(temporary, 'utf8').replace(TO_ESM, MEMOIZED_TO_ESM);
+  const code = fs
+    .readFileSync(temporary, 'utf8')
+    .replace(TO_ESM, MEMOIZED_TO_ESM)
+    .replace(MODULE_WRAPPER, 'evaluate');
   fs.rmSync(temporary);
   fs.renameSync(`${temporary}.map`, `${outFile}.map`);
   const text = `${code}//# sourceMappingURL=${path.basename(outFile)}.map\n`;

@@ -7,7 +7,6 @@
  */
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { TLSSocket } from 'node:tls';
 
 import { assert, assertLe } from '@conclave/base';
 
@@ -116,7 +115,9 @@ export class OutBuffer {
     }
     // Other streams may retain the bytes. A socket with an empty buffer has copied them, and an
     // idle TLS socket encrypts them synchronously, although it reports completion later.
-    const isEncrypted = this.#wasIdle && !this.#isCorked && socket instanceof TLSSocket;
+    // `instanceof TLSSocket` would load `node:tls` in a command that does not use it.
+    const isTls = socket instanceof Socket && 'encrypted' in socket;
+    const isEncrypted = this.#wasIdle && !this.#isCorked && isTls;
     if (this.#isCorked) {
       this.#isCorked = false;
       socket.uncork();
