@@ -1,5 +1,8 @@
 /** Finds and signals processes. It reads `/proc`, and finds nothing on other systems than Linux. */
-import { readFileSync, readdirSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, readSync, readdirSync } from 'node:fs';
+
+/** Fits any `/proc/PID/stat`. That file reports no size, so `readFileSync` would allocate 64 KiB for it. */
+const STAT_BUFFER = Buffer.allocUnsafe(2_048);
 
 export interface RunningProcess {
   readonly pid: number;
@@ -24,7 +27,7 @@ export function findProcesses(isRoot: (one: RunningProcess) => boolean): Running
 
 /** Returns null if the process has exited. */
 export function readProcess(pid: number): RunningProcess | null {
-  const stat = orNull(() => readFileSync(`/proc/${pid}/stat`, 'latin1'));
+  const stat = orNull(() => readStat(pid));
   if (!stat) return null;
   // These are the fields from the third on. The second is the name, which may contain any character.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -38,6 +41,15 @@ export function readProcess(pid: number): RunningProcess | null {
     isInForeground: foregroundGroup === group,
     identity: `${pid} ${fields[19]}`,
   };
+}
+
+function readStat(pid: number): string {
+  const fd = openSync(`/proc/${pid}/stat`, 'r');
+  try {
+    return STAT_BUFFER.toString('latin1', 0, readSync(fd, STAT_BUFFER));
+  } finally {
+    closeSync(fd);
+  }
 }
 
 /** Reports whether a process was started with this `NAME=VALUE` in its environment. */
