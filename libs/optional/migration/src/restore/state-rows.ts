@@ -20,6 +20,9 @@ import {
 import type { EtcdDatabase, Progress } from '@conclave/storage';
 import { Lease } from '@conclave/wire';
 
+/** A row, optionally with the CRC-32C of its value. */
+type Row = Omit<Extract<EngineOp, { type: 'put' }>, 'type'>;
+
 /** Writes one batch while the caller reads the next. `add` waits for the previous batch. */
 export class RowWriter {
   readonly #engine: Engine;
@@ -29,7 +32,7 @@ export class RowWriter {
     this.#engine = engine;
   }
 
-  async add(rows: readonly EngineRow[]): Promise<void> {
+  async add(rows: readonly Row[]): Promise<void> {
     await this.#written;
     this.#written = writeRows(this.#engine, rows);
     // The next call awaits it. If there is none, the engine retains its first failure.
@@ -41,10 +44,10 @@ export class RowWriter {
   }
 }
 
-export function writeRows(engine: Engine, rows: readonly EngineRow[]): Promise<void> {
+export function writeRows(engine: Engine, rows: readonly Row[]): Promise<void> {
   return writeOps(
     engine,
-    rows.map(({ key, value }) => ({ type: 'put', key, value })),
+    rows.map((row) => ({ type: 'put', ...row })),
   );
 }
 

@@ -15,6 +15,7 @@ import {
   assertLe,
 } from '@conclave/base';
 import { VersionPacker, decodeVersionRow } from '../encoding/packed-version.js';
+import { Slab } from '../encoding/record.js';
 import {
   VERSION_KIND,
   indexRow,
@@ -33,6 +34,11 @@ export interface EtcdCompactions {
   readonly finished: Revision;
 }
 
+interface ConvertedRow extends EngineRow {
+  /** The value's CRC-32C, which the engine then need not compute again. */
+  readonly crc?: number;
+}
+
 export class EtcdVersionConverter {
   readonly #compactions: EtcdCompactions;
   readonly #leases: ReadonlySet<bigint>;
@@ -40,7 +46,8 @@ export class EtcdVersionConverter {
   /** Keys whose latest version so far refers to a missing lease. */
   readonly #orphanedKeys = new LargeMap<ByteString, bigint>();
   readonly #packer = new VersionPacker();
-  #rows: EngineRow[] = [];
+  readonly #slab = new Slab();
+  #rows: ConvertedRow[] = [];
   #main: Revision = 0;
   #sub = -1;
 
@@ -71,7 +78,7 @@ export class EtcdVersionConverter {
 
   /** Adds a version, given etcd's revision key and KeyValue. Returns an error message, or null. */
   add(key: Uint8Array, record: Uint8Array): string | null {
-    const row = new Uint8Array(1 + key.length);
+    const row = this.#slab.cut(1 + key.length);
     row[0] = VERSION_KIND;
     row.set(key, 1);
     if (!isValidVersionRow(row)) return 'a key version has no revision';
@@ -90,19 +97,19 @@ export class EtcdVersionConverter {
     if (lease !== 0n && !this.#leases.has(lease)) this.#orphanedKeys.set(name, lease);
     else if (this.#orphanedKeys.size > 0) this.#orphanedKeys.delete(name);
     this.#packer.add(name, version);
-    this.#rows.push({ key: row, value: record });
+    this.#rows.push({ key: row, value: record, crc: version.crc });
     return null;
   }
 
   /** Returns the rows produced since the last call. */
-  take(): readonly EngineRow[] {
+  take(): readonly ConvertedRow[] {
     const rows = this.#rows;
     this.#rows = [];
     return rows;
   }
 
   /** Returns the remaining rows. Call it after the last version. */
-  end(): readonly EngineRow[] {
+  end(): readonly ConvertedRow[] {
     this.#pack();
     const { scheduled, finished } = this.#compactions;
     this.#rows.push(...initialMeta());
