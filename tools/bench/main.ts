@@ -4,6 +4,7 @@
  * Exit codes: 0 on success, 1 if a measurement failed, and 2 for a usage error.
  */
 import { runSubcommand } from '../command.js';
+import { commands } from './commands/main.js';
 import { failover } from './failover/main.js';
 import { flood } from './flood/main.js';
 import { follow } from './follow.js';
@@ -24,6 +25,7 @@ runSubcommand('npm run bench --', {
   ordinary,
   workloads,
   http,
+  commands,
   report,
   recovery,
   kubernetes,
