@@ -80,7 +80,8 @@ export function createBackups(ports: BackupServicePorts): Backups {
       backupsMax: 4,
       retentionTicks: 600,
       stallTicksMax: 3_000,
-      chunkBytes: 32 * KIB,
+      // Each message has a fixed cost on the member, a gateway and the client.
+      chunkBytes: 128 * KIB,
     },
     {
       take: (begin, done) => capture(ports, 1, begin, done),
