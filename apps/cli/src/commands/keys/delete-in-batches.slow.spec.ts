@@ -1,7 +1,7 @@
 import { encodeUtf8 } from '@conclave/base';
 import { Client } from '@conclave/sdk';
 import { TestMember } from '@conclave/test-server/member';
-import { KvService, PutRequest, SMALL_DELETE_KEYS } from '@conclave/wire';
+import { EtcdError, KvService, PutRequest, SMALL_DELETE_KEYS } from '@conclave/wire';
 import { dispatch } from '../../dispatch.js';
 import { Endpoints } from '../../shared/connection/endpoints.js';
 import { CapturedOutput } from '../../testing/cli.js';
@@ -66,6 +66,22 @@ test('continues if the history is already compacted', async () => {
   await put(['b/1']);
   await client.request(KvService.compact, { revision: member.machine.store.revision });
   expect(await del()).toMatchObject({ code: 0, out: '1\n' });
+});
+
+test("repeats a batch that is rejected because of other clients' deletes", async () => {
+  await put(['b/1']);
+  const { request } = Endpoints.prototype;
+  let rejections = 1;
+  jest.spyOn(Endpoints.prototype, 'request').mockImplementation(function (
+    this: Endpoints,
+    ...args
+  ) {
+    const isRejected = args[0].path === KvService.deleteRange.path && rejections-- > 0;
+    return isRejected
+      ? Promise.reject(new Error(EtcdError.TOO_MANY_REQUESTS))
+      : request.apply(this, args);
+  });
+  expect(await del()).toEqual({ code: 0, out: '1\n', batches: [1] });
 });
 
 test('keeps the history if no key matches', async () => {

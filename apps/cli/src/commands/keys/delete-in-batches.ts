@@ -4,6 +4,7 @@
  * interrupted can be repeated.
  */
 import { concatBytes } from '@conclave/base';
+import { retry } from '@conclave/sdk/transient';
 import {
   DeleteRangeResponse,
   EtcdError,
@@ -20,6 +21,9 @@ const FIRST_PAGE_KEYS = 16;
 /** A compaction visits every key of the store. */
 const BATCHES_PER_COMPACTION = 8;
 const COMPACTION_TIMEOUT_MS = 60_000;
+/** A full member rejects a batch while other clients' deletes are unfinished. */
+const BUSY_PAUSE_MS = 200;
+const BUSY_TRIES = 150;
 
 type Requester = Pick<Endpoints, 'request'>;
 
@@ -42,7 +46,11 @@ export async function deleteInBatches(
       await compact(endpoints, page.header?.revision ?? 0);
     key = concatBytes([last, Uint8Array.of(0)]);
     const request = batch.length === 1 ? { key: first } : { key: first, rangeEnd: key };
-    const response = await endpoints.request(KvService.deleteRange, request);
+    const response = await retry(
+      () => endpoints.request(KvService.deleteRange, request),
+      BUSY_PAUSE_MS,
+      (error, tries) => failureText(error) === EtcdError.TOO_MANY_REQUESTS && tries < BUSY_TRIES,
+    );
     total = { ...response, deleted: total.deleted + response.deleted };
     limit = Math.min(SMALL_DELETE_KEYS, 2 * (batch.length + 1));
   }

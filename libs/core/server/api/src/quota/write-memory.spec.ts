@@ -140,6 +140,7 @@ test('deletes that have not reached the engine count too', () => {
 
 test('small deletes take turns if memory is short, and tiny ones do not', () => {
   const bench = filled(new Bench(), 72 * 20_000);
+  bench.api.ledger.setAside(8 * MIB - 72 * 5_000);
   const ranges = [keys(0, 2_000), keys(2_000, 4_000), keys(4_000, 6_000), keys(6_000, 6_100)];
   const calls = ranges.map((range) => {
     const call = bench.open(DELETE);
@@ -201,6 +202,17 @@ test('long keys count wherever they are in a delete', () => {
   ];
   expect(bench.status(TXN, { success: parts })).toMatch(/too little memory to delete 10599 keys/);
   limit(bench, 8 * MIB).ok(DELETE, keys(0, 30_600));
+});
+
+test('long keys count if they alternate with short ones', () => {
+  const bench = filled(new Bench(), Infinity);
+  for (let i = 0; i < 4_000; i++) {
+    const key = new Uint8Array(500);
+    key.set(keyAt(i));
+    bench.ok(PUT, { key });
+  }
+  expect(limit(bench, 3 * MIB).status(DELETE, keys(0, 4_000))).toMatch(/too little memory/);
+  limit(bench, 5 * MIB).ok(DELETE, keys(0, 4_000));
 });
 
 test('does not reveal the number of keys to a user without permission', () => {

@@ -5,7 +5,7 @@
  * The costs are near the least that was measured, so that a request that fits is not refused. The status is
  * INVALID_ARGUMENT, which no client retries. No alarm is raised, because smaller requests still fit.
  */
-import { Status } from '@conclave/base';
+import { Random, Status } from '@conclave/base';
 import { DEFAULT_MESSAGE_BYTES, type MemoryLedger, memoryShare } from '@conclave/memory';
 import { type KeyRange, PACKED_VERSIONS_MAX, RangeSet, keyRangeOf } from '@conclave/mvcc';
 import type { Machine } from '@conclave/statemachine';
@@ -40,6 +40,8 @@ const TXNS_SHARE = 1 / 2;
 const EVENTS_SHARE = 1 / 4;
 /** The same for small deletes, which are never too large. Together, they can fill the queue to RocksDB. */
 const SMALL_DELETES_SHARE = 1 / 4;
+/** They get this much even on a full member, where several clients may be freeing memory. */
+const SMALL_DELETES_BYTES_MIN = 8 * 2 ** 20;
 /** A delete that needs less than this part of what is free is not examined or counted. */
 const UNCOUNTED_DELETE_SHARE = 1 / 1_024;
 
@@ -107,9 +109,9 @@ export class WriteMemory {
     const keysMax = freeBytes / bytesPerKey;
     const allKeys =
       keys + machine.store.unwrittenDeletions + this.#ledger.setAsideBytes / bytesPerKey;
-    if (
-      isSmall ? this.#deletes === 0 || allKeys <= SMALL_DELETES_SHARE * keysMax : allKeys <= keysMax
-    ) {
+    const sharedBytes = Math.max(SMALL_DELETES_BYTES_MIN, SMALL_DELETES_SHARE * freeBytes);
+    const hasTurn = this.#deletes === 0 || allKeys * bytesPerKey <= sharedBytes;
+    if (isSmall ? hasTurn : allKeys <= keysMax) {
       const release = this.#ledger.setAside(bytes);
       this.#deletes++;
       call.onFinished(() => {
@@ -181,19 +183,22 @@ export class WriteMemory {
       .filter(({ count }) => count > 0);
   }
 
-  /** Returns the averages for evenly spaced live keys. They are exact for a small delete. */
+  /** Returns the averages for a sample of the live keys. They are exact for a small delete. */
   #sample(
     ranges: readonly CountedRange[],
     keys: number,
   ): { keyLength: number; bytesPerKey: number } {
     const stride = Math.ceil(keys / SMALL_DELETE_KEYS);
+    // Equal gaps would find only one of the kinds of keys that alternate.
+    const random = new Random(keys);
     let [keyBytes, objects] = [0, 0];
     for (const range of ranges) {
       const sampled = { keys: 0, keyBytes: 0, objects: 0 };
-      this.#machine.store.index.sampleLive(range.key, range.end, stride, ({ key, length }) => {
+      this.#machine.store.index.sampleLive(range.key, range.end, ({ key, length }) => {
         sampled.keys++;
         sampled.keyBytes += key.length;
         if (length > PACKED_VERSIONS_MAX) sampled.objects++;
+        return random.below(2 * stride - 1);
       });
       keyBytes += (range.count * sampled.keyBytes) / sampled.keys;
       objects += (range.count * sampled.objects) / sampled.keys;

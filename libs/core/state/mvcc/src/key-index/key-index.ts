@@ -266,12 +266,11 @@ export class KeyIndex {
     return null;
   }
 
-  /** Visits the first live key of `[from, end)`, and every `stride`th after it. It skips whole leaves. */
+  /** Visits the first live key of `[from, end)`, and others. `visit` returns how many to skip next. */
   sampleLive(
     from: ByteString,
     end: ByteString | null,
-    stride: number,
-    visit: (history: KeyHistory) => void,
+    visit: (history: KeyHistory) => number,
   ): void {
     let leaf: Leaf | null = this.#leafOf(from);
     let skip = 0;
@@ -288,8 +287,7 @@ export class KeyIndex {
       const isLast = end !== null && (leaf.next === null || leaf.next.low >= end);
       for (const to = isLast ? leaf.lowerBound(end) : leaf.slots.length; i < to; i++) {
         if (leaf.count(i, i + 1, Number.MAX_SAFE_INTEGER) === 0 || skip-- > 0) continue;
-        visit(leaf.history(i));
-        skip = stride - 1;
+        skip = visit(leaf.history(i));
       }
     }
   }

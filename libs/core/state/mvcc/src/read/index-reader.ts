@@ -58,10 +58,9 @@ export class IndexReader {
   sampleLive(
     from: ByteString,
     end: ByteString | null,
-    stride: number,
-    visit: (history: KeyHistory) => void,
+    visit: (history: KeyHistory) => number,
   ): void {
-    this.#state.index.sampleLive(from, end, stride, visit);
+    this.#state.index.sampleLive(from, end, visit);
   }
 
   /** See `KeyIndex.walk`. */
