@@ -11,6 +11,7 @@ import {
   type RequestOp,
   TxnRequest,
   type TxnResponse,
+  txnOp,
 } from '@conclave/wire';
 import { beginsWith } from './import-file.js';
 import { unchangedSince } from './importer.js';
@@ -55,14 +56,16 @@ export async function* applyRollback(
   const inFlight: Promise<StepResult[]>[] = [];
   try {
     let mayFreeSpace = true;
+    let hasFailed = false;
     for (const batch of batchesOf(growingLast(steps), txnOps)) {
       // The cluster can reorder transactions, so one that needs space waits for those that free it.
       const limit = mayFreeSpace && batch.at(-1)?.grows === true ? 0 : concurrency - 1;
       mayFreeSpace = batch[0]?.grows === false;
       while (inFlight.length > limit) yield await (inFlight.shift() as Promise<StepResult[]>);
+      if (hasFailed) break;
       const written = write(store, batch, inFlight.at(-1));
-      // The promise is awaited later. Prevent an unhandled rejection until then.
-      written.catch(() => undefined);
+      // The error is thrown later, in order.
+      written.catch(() => (hasFailed = true));
       inFlight.push(written);
     }
     while (inFlight.length > 0) yield await (inFlight.shift() as Promise<StepResult[]>);
@@ -199,6 +202,5 @@ function toOperation({ key, modRevision, target }: RollbackStep): RequestOp {
           requestPut: PutRequest.create({ key, value: target.value, lease: target.lease }),
         };
   const compare = [unchangedSince(key, modRevision)];
-  const requestTxn = TxnRequest.create({ compare, success: [{ request }] });
-  return { request: { $case: 'requestTxn', requestTxn } };
+  return txnOp({ compare, success: [{ request }] });
 }

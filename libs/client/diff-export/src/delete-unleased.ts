@@ -1,12 +1,6 @@
 /** Deletes the keys that an import's file lacks, except for those with a lease. */
-import { DeleteRangeRequest, type RequestOp, TxnRequest } from '@conclave/wire';
-import {
-  type ImportRules,
-  type ImportStore,
-  hasNoLease,
-  nestedResponse,
-  nestedTxn,
-} from './importer.js';
+import { DeleteRangeRequest, type RequestOp, TxnRequest, txnOp } from '@conclave/wire';
+import { type ImportRules, type ImportStore, hasNoLease, nestedResponse } from './importer.js';
 
 /**
  * Sends one transaction, which uses one more operation than there are keys. Returns the keys that it
@@ -20,7 +14,7 @@ export async function deleteUnleased(
   const success = keys.map((key) => {
     const requestDeleteRange = DeleteRangeRequest.create({ key });
     const deletion: RequestOp = { request: { $case: 'requestDeleteRange', requestDeleteRange } };
-    return nestedTxn({ compare: [hasNoLease(key)], success: dryRun ? [] : [deletion] });
+    return txnOp({ compare: [hasNoLease(key)], success: dryRun ? [] : [deletion] });
   });
   const { responses } = await store.commit(TxnRequest.create({ success }), []);
   return keys.filter((_, at) => nestedResponse(responses[at]).succeeded);

@@ -16,6 +16,7 @@ import {
   type ResponseOp,
   TxnRequest,
   type TxnResponse,
+  txnOp,
 } from '@conclave/wire';
 import type { ExportedEntry, FileEntry } from './export-format.js';
 import { BATCH_BYTES, OP_BYTES, TxnBatch } from './txn-batch.js';
@@ -178,11 +179,7 @@ function toOperation({ key, value }: FileEntry, { onlyAbsent, dryRun }: ImportRu
   const write: RequestOp[] = dryRun ? [] : [{ request: { $case: 'requestPut', requestPut } }];
   const compare = [onlyAbsent ? isAbsent(key) : hasValue(key, value)];
   const branches = onlyAbsent ? { success: write } : { failure: write };
-  return nestedTxn({ compare: [hasNoLease(key)], success: [nestedTxn({ compare, ...branches })] });
-}
-
-export function nestedTxn(fields: Partial<TxnRequest>): RequestOp {
-  return { request: { $case: 'requestTxn', requestTxn: TxnRequest.create(fields) } };
+  return txnOp({ compare: [hasNoLease(key)], success: [txnOp({ compare, ...branches })] });
 }
 
 export function nestedResponse(operation: ResponseOp | undefined): TxnResponse {

@@ -84,6 +84,13 @@ describe('with several transactions in flight', () => {
     expect(events).toBe('send a, send b, yield b, failed');
   });
 
+  test('neither does the failure of a later one', async () => {
+    const events = await run([step('a'), step('b'), step('c')], (key) =>
+      key === 'b' ? 'failed' : null,
+    );
+    expect(events).toBe('send a, send b, yield a, failed');
+  });
+
   test('only the oldest one is repeated while a rate limit rejects them', async () => {
     let rejections = 4;
     const fail = (): string | null => (rejections-- > 0 ? QuotaError.RATE_LIMITED : null);
