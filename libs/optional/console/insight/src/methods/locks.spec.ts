@@ -100,6 +100,8 @@ test('finds leases by ID prefix and by key substring', () => {
   expect(rows(bench.ok(LEASES))).toEqual(['a1: x/1, y/1 (2)', 'a2: x/2 (1)', 'b1:  (0)']);
   expect(rows(bench.ok(LEASES, { find: b('a') }))).toEqual(['a1: x/1, y/1 (2)', 'a2: x/2 (1)']);
   expect(rows(bench.ok(LEASES, { find: b('y/') }))).toEqual(['a1: y/1 (2)']);
+  expect(rows(bench.ok(LEASES, { find: b('00000000000000a2') }))).toEqual(['a2: x/2 (1)']);
+  expect(rows(bench.ok(LEASES, { find: b('0a2') }))).toEqual([]);
   expect(bench.ok(LEASES, { limit: 2 })).toMatchObject({ more: true, leaseCount: 3 });
   expect(bench.ok(LEASES, { limit: 3 })).toMatchObject({ more: false });
 });

@@ -2,6 +2,7 @@
 import {
   type ByteString,
   fromByteString,
+  hexId,
   sortSliced,
   toByteString,
   yieldToBackground,
@@ -73,7 +74,9 @@ function rowOf(
   keys: readonly ByteString[],
   find: ByteString,
 ): LeaseRow | null {
-  const matchesId = id.toString(16).startsWith(find);
+  // etcdctl pads an ID with zeros.
+  const hex = hexId(id);
+  const matchesId = hex.startsWith(find) || hex.padStart(16, '0').startsWith(find);
   const found: ByteString[] = [];
   for (const key of keys) {
     if (found.length === KEYS_MAX) break;
