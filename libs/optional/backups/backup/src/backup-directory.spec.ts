@@ -163,7 +163,9 @@ test('rejects any name that is not a backup of this cluster in this directory', 
     expect(await call((done) => files.read(bad, 0, done))).toEqual(refused);
     expect(await call((done) => files.check(bad, done))).toEqual(refused);
   }
-  expect((await listed(files)).backups.map((backup) => backup.name)).toEqual([name]);
+  const { backups, otherBackups } = await listed(files);
+  expect(backups.map((backup) => backup.name)).toEqual([name]);
+  expect(otherBackups.map((backup) => backup.name)).toEqual([foreign]);
 });
 
 test("a copy of the cluster neither adds to nor deletes the original's backups", async () => {

@@ -53,6 +53,8 @@ const READS_MAX = 4;
 /** A listing contains at most this many of the newest backups. */
 const LISTED_MAX = 1_000;
 
+const NAME_PATTERN = /^conclave-[0-9a-f]{1,16}-(\d{16})-(\d{8})T(\d{6})Z\.backup$/;
+
 const OPEN_FLAGS = fs.constants.O_RDONLY | (fs.constants.O_NOFOLLOW ?? 0);
 
 /** The client receives this error with the code `missing`. */
@@ -66,7 +68,6 @@ export class BackupDirectory implements BackupFiles {
   readonly #options: BackupDirectoryOptions;
   readonly #ports: BackupDirectoryPorts;
   readonly #prefix: string;
-  readonly #namePattern: RegExp;
   /** The last verification result of each existing file, by name. */
   readonly #checks = new Map<string, BackupCheck>();
   #taking: BackupWork | null = null;
@@ -78,7 +79,6 @@ export class BackupDirectory implements BackupFiles {
     this.#options = options;
     this.#ports = ports;
     this.#prefix = `conclave-${ports.clusterId}-`;
-    this.#namePattern = new RegExp(`^${this.#prefix}(\\d{16})-(\\d{8})T(\\d{6})Z\\${SUFFIX}$`);
   }
 
   get path(): string {
@@ -273,21 +273,20 @@ export class BackupDirectory implements BackupFiles {
     // Read these before the directory, so that a backup that has just finished appears in one or
     // the other.
     const [taking, checking] = [this.#taking, this.#checking];
-    const names = await this.#files().catch((error: unknown) => {
+    const names = await fs.promises.readdir(this.path).catch((error: unknown) => {
       // The directory is created with the first backup.
       if (isMissing(error)) return new Array<string>();
       throw error;
     });
     for (const name of this.#checks.keys()) if (!names.includes(name)) this.#checks.delete(name);
-    const backups: Backup[] = [];
-    for (const name of names.reverse().slice(0, LISTED_MAX)) {
-      const backup = await this.#describe(name);
-      if (backup !== null) backups.push(backup);
-    }
+    const isOwn = (name: string): boolean => name.startsWith(this.#prefix);
+    const backups = await this.#describeLast(names.filter(isOwn));
+    const otherBackups = await this.#describeLast(names.filter((name) => !isOwn(name)));
     const { intervalMs, retention } = this.#options;
     return BackupsResponse.create({
       directory: path.resolve(this.path),
       backups,
+      otherBackups: otherBackups.sort((a, b) => b.timeMs - a.timeMs),
       intervalMs,
       retention,
       taking,
@@ -297,16 +296,26 @@ export class BackupDirectory implements BackupFiles {
     });
   }
 
+  async #describeLast(names: readonly string[]): Promise<Backup[]> {
+    const sorted = names.filter((name) => NAME_PATTERN.test(name)).sort();
+    const backups: Backup[] = [];
+    for (const name of sorted.reverse().slice(0, LISTED_MAX)) {
+      const backup = await this.#describe(name);
+      if (backup !== null) backups.push(backup);
+    }
+    return backups;
+  }
+
   /** Returns null if the file is not a backup or has just been deleted. */
   async #describe(name: string): Promise<Backup | null> {
-    const [, revision, day, time] = this.#namePattern.exec(name) ?? [];
+    const [, revision, day, time] = NAME_PATTERN.exec(name) ?? [];
     if (revision === undefined || day === undefined || time === undefined) return null;
-    const bytes = await this.#sizeOf(name).catch(() => null);
-    if (bytes === null) return null;
+    const stat = await fs.promises.lstat(path.join(this.path, name)).catch(() => null);
+    if (stat?.isFile() !== true) return null;
     const iso = `${day.replace(/(..)(..)$/, '-$1-$2')}T${time.replace(/(..)(..)$/, ':$1:$2')}Z`;
     return Backup.create({
       name,
-      bytes,
+      bytes: stat.size,
       timeMs: Date.parse(iso),
       revision: Number(revision),
       check: this.#checks.get(name) ?? null,
@@ -350,7 +359,8 @@ export class BackupDirectory implements BackupFiles {
   }
 
   #fileOf(name: string): string {
-    if (!this.#namePattern.test(name)) throw new MissingBackupError(name);
+    if (!name.startsWith(this.#prefix) || !NAME_PATTERN.test(name))
+      throw new MissingBackupError(name);
     return path.join(this.path, name);
   }
 }

@@ -51,7 +51,7 @@ export const ReadBackupRequest: Codec<object> = /* @__PURE__ */ compact('memberI
 export const BackupCheck: Codec<object> = /* @__PURE__ */ compact('timeMs:n1 fault:s2 versions:N3');
 export const Backup: Codec<object> = /* @__PURE__ */ compact('name:s1 bytes:N2 timeMs:n3 revision:n4 check:m5', () => [BackupCheck]);
 export const BackupWork: Codec<object> = /* @__PURE__ */ compact('name:s1 startedMs:n2 doneBytes:N3 totalBytes:N4');
-export const BackupsResponse: Codec<object> = /* @__PURE__ */ compact('directory:s1 backups:m*2 intervalMs:N3 retention:u4 taking:m5 checking:m6 fault:s7 faultMs:n8', () => [Backup, BackupWork, BackupWork]);
+export const BackupsResponse: Codec<object> = /* @__PURE__ */ compact('directory:s1 backups:m*2 intervalMs:N3 retention:u4 taking:m5 checking:m6 fault:s7 faultMs:n8 otherBackups:m*9', () => [Backup, BackupWork, BackupWork, Backup]);
 export const BackupPiece: Codec<object> = /* @__PURE__ */ compact('bytes:b1 totalBytes:N2');
 export const ArchiveRange: Codec<object> = /* @__PURE__ */ compact('timeline:u1 isOwn:o2 firstRevision:n3 firstMs:n4 lastRevision:n5 lastMs:n6');
 export const ArchiveRangesResponse: Codec<object> = /* @__PURE__ */ compact('listedMs:n1 ranges:m*2 problems:s*3', () => [ArchiveRange]);

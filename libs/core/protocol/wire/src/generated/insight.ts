@@ -311,8 +311,9 @@ export interface BackupsResponse {
   checking: BackupWork | null;
   fault: string;
   faultMs: number;
+  otherBackups: Backup[];
 }
-export const BackupsResponse: Codec<BackupsResponse> = /* @__PURE__ */ tableCodec('conclave.BackupsResponse', 'directory:s1 backups:m*2 intervalMs:N3 retention:u4 taking:m5 checking:m6 fault:s7 faultMs:n8', () => [Backup, BackupWork, BackupWork]);
+export const BackupsResponse: Codec<BackupsResponse> = /* @__PURE__ */ tableCodec('conclave.BackupsResponse', 'directory:s1 backups:m*2 intervalMs:N3 retention:u4 taking:m5 checking:m6 fault:s7 faultMs:n8 otherBackups:m*9', () => [Backup, BackupWork, BackupWork, Backup]);
 
 /** `conclave.BackupPiece` */
 export interface BackupPiece {
