@@ -89,7 +89,9 @@ function archiveState({ metrics }: MemberFacts): string | null {
 export function latestBackup({
   members,
   backup,
-}: Pick<ClusterFacts, 'members' | 'backup'>): BackupFacts | null {
+  areBackupsListed = false,
+}: Pick<ClusterFacts, 'members' | 'backup' | 'areBackupsListed'>): BackupFacts | null {
+  if (areBackupsListed) return backup;
   const taken = members.map(({ metrics }) => ({
     atMs: (metrics?.value('conclave_backup_last_success_seconds') ?? 0) * 1_000,
     bytes: metrics?.value('conclave_backup_last_size_bytes') ?? 0,

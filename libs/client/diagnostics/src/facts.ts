@@ -98,9 +98,11 @@ export interface ClusterFacts {
   /** The quotas by prefix, as reported by each member that was queried and supports them. */
   readonly quotas: readonly QuotaListResponse[];
   /**
-   * The newest backup in the members' directories. Null if there is none or they were not checked.
+   * The newest usable backup in the members' directories. Null if there is none or they were not checked.
    */
   readonly backup: BackupFacts | null;
+  /** The directories were checked. Metrics are then ignored, because their file may be corrupt or gone. */
+  readonly areBackupsListed?: boolean;
   /** A reachable member returned no hash, or one with a different compaction revision. */
   readonly isHashIncomplete?: boolean;
   /** The check used a client certificate, so access without one was not tested. */

@@ -40,7 +40,7 @@ function listenUrls(urls: readonly string[]): string {
 export function otherFlagsText(members: readonly Member[]): string {
   const hasTls = members.some((one) => [...one.peerURLs, ...one.clientURLs].some(usesTls));
   const tls = hasTls ? ', including all TLS and client certificate flags' : '';
-  return `Add the other flags that the existing members use${tls}.`;
+  return `Add the other flags that the existing members use${tls}. Omit their --initial-cluster and --discovery flags.`;
 }
 
 /** Returns the shell command that starts a new member. */
