@@ -1,6 +1,7 @@
 /** The entry point of the web console. */
 import { type VNode, options, render } from 'preact';
 import { formText } from './components/controls.js';
+import { ignoreDoubleClicks } from './components/double-click.js';
 import { Notice } from './components/layout.js';
 import { findPage } from './pages.js';
 import { route } from './route.js';
@@ -14,6 +15,7 @@ options.requestAnimationFrame = (runEffects) => queueMicrotask(runEffects);
 
 const root = document.getElementById('app');
 if (root !== null) {
+  ignoreDoubleClicks();
   root.replaceChildren();
   render(<App />, root);
   void openSession();

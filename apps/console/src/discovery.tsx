@@ -5,6 +5,8 @@
  */
 import { type VNode, render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { bootstrapConflict } from './bootstrap-state.js';
+import { ignoreDoubleClicks } from './components/double-click.js';
 import { Card, Command, Notice, Tag } from './components/layout.js';
 import { timeText } from './format/units.js';
 import './style/discovery.css';
@@ -139,7 +141,9 @@ function BootstrapProgress({ onError }: ErrorProps): VNode {
 }
 
 function Cluster({ of }: { readonly of: BootstrapCluster }): VNode {
-  const { size, members, isComplete } = of;
+  const { size, members } = of;
+  const conflict = of.current === null ? bootstrapConflict(members) : null;
+  const isComplete = of.isComplete && conflict === null;
   const registered = Math.min(of.registered, size);
   useEffect(() => {
     document.title = `${registered}/${size} – Conclave discovery`;
@@ -148,6 +152,12 @@ function Cluster({ of }: { readonly of: BootstrapCluster }): VNode {
   return (
     <>
       {of.current !== null && <CurrentMembers of={of.current} />}
+      {conflict !== null && (
+        <Notice tone="bad" title={`The cluster cannot start: ${conflict}`}>
+          Create a new token, and start each member with its own <code>--name</code> and an empty
+          data directory.
+        </Notice>
+      )}
       <Card>
         <p id="state" aria-live="polite">
           {isComplete
@@ -166,7 +176,7 @@ function Cluster({ of }: { readonly of: BootstrapCluster }): VNode {
           ))}
         </ol>
       </Card>
-      <NextSteps of={of} />
+      {conflict === null && <NextSteps of={of} />}
     </>
   );
 }
@@ -200,6 +210,14 @@ function Member({ of }: { readonly of: BootstrapMember }): VNode {
   );
 }
 
+function startCommand(url: string): string {
+  return [
+    `conclave-node --name NAME --discovery ${url} --auto-join`,
+    '--listen-peer-urls PEER_URL --initial-advertise-peer-urls PEER_URL',
+    '--listen-client-urls CLIENT_URL --advertise-client-urls CLIENT_URL',
+  ].join(' \\\n  ');
+}
+
 /** Shows how to start a member. */
 function NextSteps({
   of: { isComplete, url, createdAt, expiresAt },
@@ -210,9 +228,7 @@ function NextSteps({
     <Card title={isComplete ? 'Add another member' : 'Start each member'}>
       <div id="command">
         <Command>
-          {isComplete
-            ? 'conclavectl member add NAME --peer-urls PEER_URL'
-            : `conclave-node --name NAME --discovery ${url} …`}
+          {isComplete ? 'conclavectl member add NAME --peer-urls PEER_URL' : startCommand(url)}
         </Command>
       </div>
       {isComplete && (
@@ -231,6 +247,7 @@ function NextSteps({
 
 const root = document.getElementById('app');
 if (root !== null) {
+  ignoreDoubleClicks();
   root.replaceChildren();
   render(<Discovery />, root);
 }

@@ -8,7 +8,8 @@
 import { Client, ClientError, type User } from '@conclave/sdk';
 import { isTransient } from '@conclave/sdk/transient';
 import { EtcdError } from '@conclave/wire';
-import { type ReadonlySignal, signal } from '@preact/signals';
+import { type ReadonlySignal, type Signal, computed, signal } from '@preact/signals';
+import { Action } from './actions/action.js';
 import { useAbortableEffect } from './components/hooks.js';
 import { fetchOwnReport, readMetadata } from './leader.js';
 
@@ -25,6 +26,7 @@ interface OpenSession extends Identity {
   readonly client: Client;
   /** The user logged in with a password instead of a certificate. */
   readonly hasLoggedIn: boolean;
+  createAction(): Action;
 }
 
 interface Identity {
@@ -83,6 +85,7 @@ export async function openSession(
       type: 'open',
       client,
       hasLoggedIn: user !== null && identity.user !== '',
+      createAction: () => new Action(client.caller.channels.get(client.endpoint), user),
       ...identity,
     };
     isDisconnected.value = false;
@@ -120,11 +123,32 @@ export async function refreshIdentity(): Promise<void> {
   }
 }
 
-/** Returns the client for a user action. Throws if the session has ended. */
-export function requireClient(): Client {
+/** Throws if the session has ended. */
+function requireSession(): OpenSession {
   const { value } = state;
-  if (value.type === 'open') return value.client;
+  if (value.type === 'open') return value;
   throw new ClientError('closed', 'Your session has ended. Log in again.');
+}
+
+/** Returns the client for a request that the user cannot cancel. */
+export function requireClient(): Client {
+  return requireSession().client;
+}
+
+export function createAction(): Action {
+  return requireSession().createAction();
+}
+
+/** Calls `listener` whenever a session begins or ends. */
+export function onSessionChange(listener: () => void): void {
+  computed(currentClient).subscribe(listener);
+}
+
+/** A signal for state that outlives a page, and that the next user must not see. */
+export function sessionSignal<T>(initial: T): Signal<T> {
+  const created = signal(initial);
+  onSessionChange(() => (created.value = initial));
+  return created;
 }
 
 /** Returns to the login form without changing the URL. */

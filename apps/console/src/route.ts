@@ -63,11 +63,9 @@ export function navigate(
   mode: 'push' | 'replace' = 'push',
 ): void {
   const href = routeHref(page, params);
-  if (mode === 'push') {
-    location.hash = href;
-    return;
-  }
-  history.replaceState(null, '', href);
+  if (mode === 'push') location.hash = href;
+  else history.replaceState(null, '', href);
+  // `hashchange` is asynchronous, and a click before it would act on the previous view.
   currentRoute.value = parseRoute(href);
 }
 

@@ -3,6 +3,7 @@ import { AuthService, type Client } from '@conclave/sdk';
 import { isTransient } from '@conclave/sdk/transient';
 import type { ComponentType, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { CanceledNotices } from './actions/canceled-notice.js';
 import { isTyping } from './components/controls.js';
 import { Dialog } from './components/dialog.js';
 import { Fact, Icon, Notice } from './components/layout.js';
@@ -57,6 +58,7 @@ export function Shell(): VNode {
       </nav>
       <main id="content" tabIndex={-1}>
         <ConnectionNotice />
+        <CanceledNotices />
         {entry === undefined ? <NotFound /> : <LazyPage key={entry.name} entry={entry} />}
       </main>
       {showsHelp && <ShortcutList onClose={() => setShowHelp(false)} />}
@@ -192,7 +194,7 @@ const SEQUENCE_TIMEOUT_MS = 1_500;
 const OTHER_SHORTCUTS: readonly (readonly [keys: string, what: string])[] = [
   ['/', 'Search keys'],
   ['?', 'Show keyboard shortcuts'],
-  ['Esc', 'Close the dialog'],
+  ['Esc', 'Close the dialog, unless you have entered text'],
   ['Esc Tab', 'Move focus out of the editor'],
 ];
 

@@ -3,7 +3,7 @@ import { type AuthChange, ROOT } from '@conclave/auth';
 import { AuthUserDeleteRequest } from '@conclave/wire';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { Checkbox, Field, LabeledSelect, Select } from '../components/controls.js';
+import { Checkbox, LabeledSelect, Select } from '../components/controls.js';
 import { Dialog, type DialogAction } from '../components/dialog.js';
 import { Card, Notice, Page, Tag } from '../components/layout.js';
 import { QueryView } from '../components/query-view.js';
@@ -13,6 +13,7 @@ import { route, updateParams } from '../route.js';
 import { currentUser, openSession, session } from '../login-session.js';
 import { AccessContext, type AccessPageContext, addUser, grantRole, useAccess } from './dialogs.js';
 import { RolePermissions, Roles, Users } from './lists.js';
+import { useNewPassword } from './new-password.js';
 import {
   type AccessState,
   type KeyOperation,
@@ -146,10 +147,9 @@ function EnableAuthDialog(): VNode {
   const [method, setMethod] = useState<'password' | 'certificate'>(
     hasRootCertificate ? 'certificate' : 'password',
   );
-  const [password, setPassword] = useState('');
-  const [repeated, setRepeated] = useState('');
+  const [password, passwordFields] = useNewPassword('Root password');
   const rootPassword = method === 'password' ? password : null;
-  const isReady = rootPassword === null || (rootPassword !== '' && rootPassword === repeated);
+  const isReady = rootPassword !== '';
   const run: DialogAction = async (client) => {
     try {
       await applyAuthChanges(client, rootChanges(state, rootPassword));
@@ -181,15 +181,7 @@ function EnableAuthDialog(): VNode {
           ]}
         />
       )}
-      {method === 'password' && (
-        <>
-          <Field label="Root password" isSecret value={password} onInput={setPassword} />
-          <Field label="Confirm password" isSecret value={repeated} onInput={setRepeated} />
-          {repeated !== '' && repeated !== password && (
-            <p class="fault">The passwords do not match.</p>
-          )}
-        </>
-      )}
+      {method === 'password' && passwordFields}
       <Notice tone="warn" title="This takes effect immediately">
         <Consequences of={state} />
       </Notice>

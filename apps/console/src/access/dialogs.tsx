@@ -15,6 +15,7 @@ import { Dialog, type DialogAction } from '../components/dialog.js';
 import { Notice } from '../components/layout.js';
 import { updateParams } from '../route.js';
 import { openSession, session } from '../login-session.js';
+import { useNewPassword } from './new-password.js';
 import {
   type AccessState,
   type KeySelection,
@@ -132,7 +133,7 @@ function Losses({ of }: { readonly of: readonly string[] }): VNode {
 export function AddUser(): VNode {
   const [name, setName] = useState('');
   const [method, setMethod] = useState<'password' | 'certificate'>('password');
-  const [password, setPassword] = useState('');
+  const [password, passwordFields] = useNewPassword('Password');
   const [role, setRole] = useState('');
   const noPassword = method === 'certificate';
   const isReady = name !== '' && (noPassword || password !== '');
@@ -161,7 +162,7 @@ export function AddUser(): VNode {
           with <code>--client-cert-auth</code>.
         </p>
       ) : (
-        <Field label="Password" isSecret value={password} onInput={setPassword} />
+        passwordFields
       )}
       <RoleChoice value={role} onChange={setRole} held={[]} />
     </AuthChangeDialog>
@@ -170,7 +171,7 @@ export function AddUser(): VNode {
 
 export function ChangePassword({ user }: { readonly user: string }): VNode {
   const { me } = useAccess();
-  const [password, setPassword] = useState('');
+  const [password, passwordFields] = useNewPassword('New password');
   const request = AuthUserChangePasswordRequest.create({ name: user, password });
   return (
     <AuthChangeDialog
@@ -179,7 +180,7 @@ export function ChangePassword({ user }: { readonly user: string }): VNode {
       changes={password === '' ? null : [{ type: 'user-change-password', request }]}
       then={async () => (user === me ? renewLogin(user, password) : undefined)}
     >
-      <Field label="New password" isSecret value={password} onInput={setPassword} />
+      {passwordFields}
       <p class="muted">
         {user === me
           ? 'This session stays logged in. Your other sessions must log in with the new password.'

@@ -3,6 +3,7 @@ import { Backup, BackupCheck, BackupWork, BackupsResponse, Member } from '@concl
 import {
   type MemberBackups,
   backupRows,
+  lastUsableBackup,
   percentOf,
   backupSchedule,
   tasksInProgress,
@@ -36,6 +37,16 @@ test('merges a shared file into one row with its latest verification', () => {
     ['r3', ['n1']],
   ]);
   expect(rows.map(({ check }) => check?.timeMs)).toEqual([70, undefined]);
+});
+
+test('the last usable backup is the newest that no member has found corrupt', () => {
+  const corrupt = { ...backup(5), check: BackupCheck.create({ timeMs: 1, fault: 'bad' }) };
+  const sound = listing(1, { backups: [backup(5), backup(3)] });
+  expect(lastUsableBackup([sound])?.name).toBe('r5');
+  expect(lastUsableBackup([sound, listing(2, { backups: [corrupt] })])?.name).toBe('r3');
+  expect(
+    lastUsableBackup([listing(2, { backups: [corrupt], otherBackups: [backup(9)] })]),
+  ).toBeNull();
 });
 
 test('derives the schedule from configured members, and ignores unreachable ones', () => {

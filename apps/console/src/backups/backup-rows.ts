@@ -35,10 +35,13 @@ export function configuredBackups({ response }: MemberBackups): BackupsResponse 
 }
 
 /** Returns the newest backup first. */
-export function backupRows(listings: readonly MemberBackups[]): readonly BackupRow[] {
+export function backupRows(
+  listings: readonly MemberBackups[],
+  list: 'backups' | 'otherBackups' = 'backups',
+): readonly BackupRow[] {
   const rows = new Map<string, BackupRow>();
   for (const one of listings) {
-    for (const backup of configuredBackups(one)?.backups ?? []) {
+    for (const backup of configuredBackups(one)?.[list] ?? []) {
       const known = rows.get(backup.name);
       const at = [...(known?.at ?? []), one.member];
       const checks = [known?.check ?? null, backup.check].filter((check) => check !== null);
@@ -47,6 +50,16 @@ export function backupRows(listings: readonly MemberBackups[]): readonly BackupR
     }
   }
   return [...rows.values()].sort((a, b) => b.timeMs - a.timeMs || b.revision - a.revision);
+}
+
+/** Returns the newest backup that has not failed its verification, or null. */
+export function lastUsableBackup(listings: readonly MemberBackups[]): BackupRow | null {
+  return backupRows(listings).find(({ check }) => check === null || check.fault === '') ?? null;
+}
+
+/** Returns the members whose backups are unknown. */
+export function unlistedMembers(listings: readonly MemberBackups[]): readonly Member[] {
+  return listings.filter(({ response }) => response instanceof Error).map(({ member }) => member);
 }
 
 export function tasksInProgress(

@@ -6,7 +6,7 @@ import {
   memberDisplayName,
   restoreBackup,
 } from '@conclave/diagnostics';
-import { type Client, ClientError } from '@conclave/sdk';
+import type { Client, ClientError } from '@conclave/sdk';
 import { InsightService, type Member } from '@conclave/wire';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -15,7 +15,7 @@ import { Card, Notice, Tag } from '../components/layout.js';
 import { ErrorNotice, QueryView } from '../components/query-view.js';
 import { agoText, countOf, countText, formatBytes, spanText, timeText } from '../format/units.js';
 import { toClientError, useQuery } from '../query.js';
-import { requireClient } from '../login-session.js';
+import { errorMessage, requireClient } from '../login-session.js';
 import { backupChunks } from './backup-chunks.js';
 import {
   type BackupRow,
@@ -25,7 +25,9 @@ import {
   backupRows,
   backupSchedule,
   configuredBackups,
+  lastUsableBackup,
   tasksInProgress,
+  unlistedMembers,
 } from './backup-rows.js';
 import {
   DownloadSnapshotButton,
@@ -35,9 +37,9 @@ import {
   startDownload,
 } from './download.js';
 import { Procedure } from '../components/procedure.js';
+import { fetchBackups } from './requests.js';
 
 const POLL_INTERVAL_MS = 2_000;
-const REQUEST_TIMEOUT_MS = 4_000;
 /** The rest are shown on request. */
 const ROWS_SHOWN = 5;
 
@@ -70,50 +72,48 @@ export function BackupsCard({ members, isAdmin, isContinuous }: CardProps): VNod
       {failure !== null && <ErrorNotice error={failure} />}
       <DownloadStatus />
       <QueryView query={listings}>
-        {(value) =>
-          isContinuous && backupSchedule(value) === null ? (
-            <p class="muted">
-              No member has <code>--backup-dir</code>, so there are no local backup files.
-            </p>
-          ) : (
-            <Backups of={value} start={start} />
-          )
-        }
+        {(value) => (
+          <>
+            <UnlistedMembers of={value} />
+            <Backups of={value} isContinuous={isContinuous} start={start} />
+          </>
+        )}
       </QueryView>
     </Card>
   );
 }
 
-async function fetchBackups(
-  client: Client,
-  signal: AbortSignal,
-  members: readonly Member[],
-): Promise<readonly MemberBackups[]> {
-  return Promise.all(
-    members.map(async (member) => {
-      try {
-        const request = { memberID: member.ID };
-        const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
-        const response = await client.request(InsightService.backups, request, options);
-        return { member, response };
-      } catch (error) {
-        // Permissions are the same on every member.
-        if (!(error instanceof ClientError) || error.code === 'permission-denied') throw error;
-        return { member, response: error };
-      }
-    }),
+function UnlistedMembers({ of }: Pick<BackupsProps, 'of'>): VNode {
+  return (
+    <>
+      {of.map(
+        ({ member, response }) =>
+          response instanceof Error && (
+            <Notice
+              key={member.ID}
+              tone="warn"
+              title={`The backups on ${namesOf([member])} are unknown`}
+            >
+              {escapeText(errorMessage(response))}
+            </Notice>
+          ),
+      )}
+    </>
   );
 }
 
-interface BackupsProps {
+interface BackupsProps extends Pick<CardProps, 'isContinuous'> {
   readonly of: readonly MemberBackups[];
   readonly start: (send: (client: Client) => Promise<unknown>) => void;
 }
 
-function Backups({ of, start }: BackupsProps): VNode {
+function Backups({ of, isContinuous, start }: BackupsProps): VNode {
   const [showsAll, setShowAll] = useState(false);
   const schedule = backupSchedule(of);
-  if (schedule === null) return <NoDirectory />;
+  const isComplete = unlistedMembers(of).length === 0;
+  if (schedule === null) {
+    return isComplete ? <NoDirectory isContinuous={isContinuous} /> : <HowToRestore file="FILE" />;
+  }
   const rows = backupRows(of);
   const taking = tasksInProgress(of, 'taking');
   const checking = tasksInProgress(of, 'checking');
@@ -135,14 +135,41 @@ function Backups({ of, start }: BackupsProps): VNode {
           <Row key={row.name} of={row} checking={checking} start={start} />
         ))}
       </ul>
-      {rows.length === 0 && taking.length === 0 && <p>No backups yet.</p>}
+      {rows.length === 0 && taking.length === 0 && isComplete && <p>No backups yet.</p>}
       {rows.length > ROWS_SHOWN && !showsAll && (
         <button class="plain" onClick={() => setShowAll(true)}>
           Show all {countText(rows.length)}
         </button>
       )}
-      <HowToRestore file={rows[0]?.name ?? 'FILE'} />
+      <OtherBackups of={of} />
+      <HowToRestore file={lastUsableBackup(of)?.name ?? 'FILE'} />
     </>
+  );
+}
+
+function OtherBackups({ of }: Pick<BackupsProps, 'of'>): VNode | null {
+  const rows = backupRows(of, 'otherBackups');
+  if (rows.length === 0) return null;
+  return (
+    <details>
+      <summary>
+        {countOf(rows.length, 'backup')} from before a restore, or of another cluster
+      </summary>
+      <p>
+        These files in <code>--backup-dir</code> have another cluster ID, so this cluster does not
+        read or delete them. To restore one, copy it from its member's host.
+      </p>
+      <ul class="names" tabIndex={0} aria-label="Other backups">
+        {rows.map(({ name, bytes, at }) => (
+          <li key={name}>
+            {name}{' '}
+            <span class="muted">
+              {formatBytes(bytes)} on {namesOf(at)}
+            </span>
+          </li>
+        ))}
+      </ul>
+    </details>
   );
 }
 
@@ -273,7 +300,14 @@ function VerificationTag({ of: { check } }: { readonly of: BackupRow }): VNode |
   );
 }
 
-function NoDirectory(): VNode {
+function NoDirectory({ isContinuous }: Pick<CardProps, 'isContinuous'>): VNode {
+  if (isContinuous) {
+    return (
+      <p class="muted">
+        No member has <code>--backup-dir</code>, so there are no local backup files.
+      </p>
+    );
+  }
   return (
     <>
       <Notice tone="warn" title="Scheduled backups are not configured">

@@ -2,10 +2,11 @@
 import { continuousBackup } from '@conclave/diagnostics';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { Field } from '../components/controls.js';
+import { Field, parseRevision } from '../components/controls.js';
 import { Card, Page } from '../components/layout.js';
 import { QueryView } from '../components/query-view.js';
 import { RollbackButton } from '../history/rollback-dialog.js';
+import { fieldToParam } from '../key-param.js';
 import { type ClusterSnapshot, POLL_INTERVAL_MS } from '../overview/cluster-snapshot.js';
 import { fetchSnapshot } from '../overview/requests.js';
 import { useQuery } from '../query.js';
@@ -58,9 +59,7 @@ function RollbackCard(): VNode {
           value={revision}
           onInput={setRevision}
         />
-        {/^[1-9]\d{0,14}$/.test(revision) && (
-          <RollbackButton at={prefix} revision={Number(revision)} onDone={() => undefined} />
-        )}
+        <RollbackButton at={fieldToParam(prefix)} revision={parseRevision(revision)} />
       </div>
     </Card>
   );

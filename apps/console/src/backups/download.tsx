@@ -6,7 +6,7 @@ import { saveFile } from '../components/download.js';
 import { Notice } from '../components/layout.js';
 import { formatBytes } from '../format/units.js';
 import { toClientError } from '../query.js';
-import { requireClient } from '../login-session.js';
+import { onSessionChange, requireClient } from '../login-session.js';
 import { type BackupChunk, snapshotChunks } from './backup-chunks.js';
 import { percentOf } from './backup-rows.js';
 
@@ -30,6 +30,8 @@ export function dismissDownload(): void {
   current.value?.cancel();
   current.value = null;
 }
+
+onSessionChange(dismissDownload);
 
 export async function startDownload(
   name: string,

@@ -72,6 +72,7 @@ interface FieldProps {
   readonly isSecret?: boolean;
   /** Shown below the input. */
   readonly hint?: string;
+  readonly name?: string;
   readonly class?: string;
   readonly placeholder?: string;
   readonly inputMode?: 'numeric' | 'url';
@@ -154,6 +155,11 @@ export function SearchField({ label }: { readonly label: string }): VNode {
 export function formText(form: HTMLFormElement, name: string): string {
   const value = new FormData(form).get(name);
   return typeof value === 'string' ? value : '';
+}
+
+/** Returns null unless the text is a positive integer. */
+export function parseRevision(text: string): number | null {
+  return /^[1-9]\d{0,14}$/.test(text.trim()) ? Number(text) : null;
 }
 
 /** Reports whether a keyboard event comes from a form field or the editor. */

@@ -12,6 +12,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { countOf } from '../format/units.js';
 import { type ClusterSnapshot, restartEvidence } from '../overview/cluster-snapshot.js';
+import { lacksLeader } from '../leader.js';
 import { isDisconnected } from '../login-session.js';
 import { Tag } from './layout.js';
 
@@ -81,5 +82,7 @@ export function useEvidence(snapshot: ClusterSnapshot, hasPollFailed: boolean): 
     }, CHECK_MS);
     return () => clearInterval(timer);
   }, [snapshot]);
-  return restartEvidence(snapshot, hasPollFailed || isDisconnected.value, Date.now());
+  const predatesLeaderLoss = lacksLeader.value && !snapshot.cluster.readFault;
+  const hasFailed = hasPollFailed || isDisconnected.value || predatesLeaderLoss;
+  return restartEvidence(snapshot, hasFailed, Date.now());
 }

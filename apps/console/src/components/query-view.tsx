@@ -39,9 +39,11 @@ function describeError(
       ];
     case 'unavailable':
     case 'timeout': {
-      const then = isRetried
-        ? 'Retrying automatically.'
-        : 'The operation may still have succeeded. Check before you try again.';
+      const outcome =
+        error.origin === 'unsent' && !error.outcomeUnknown
+          ? 'The request was not sent.'
+          : 'The operation may still have succeeded. Check before you try again.';
+      const then = isRetried ? 'Retrying automatically.' : outcome;
       return ['warn', 'No response from the cluster', `${errorMessage(error)}. ${then}`];
     }
     case 'compacted':

@@ -22,7 +22,7 @@ const REFRESH_MS = 15_000;
 const DEBOUNCE_MS = 120;
 
 /** Polls a sample of revisions with their times. */
-export function useTimeline(): QueryState<MomentsResponse> {
+function useTimeline(): QueryState<MomentsResponse> {
   return useQuery(
     (client) => client.request(InsightService.moments, { limit: STEPS }),
     [],

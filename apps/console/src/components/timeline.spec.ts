@@ -1,5 +1,5 @@
 import { MomentsResponse } from '@conclave/wire';
-import { sliderMarks, revisionAt, shortTime, stepOf, buildTimeline } from './timeline.js';
+import { sliderMarks, shortTime, stepOf, buildTimeline } from './timeline.js';
 
 const NOON = new Date(2026, 11, 24, 12).getTime();
 const MINUTE = 60_000;
@@ -50,7 +50,7 @@ test('excludes compacted revisions, and keeps the time of the oldest retained on
   expect(isCompacted).toBe(true);
 });
 
-test('maps revisions and times to steps', () => {
+test('maps revisions to steps', () => {
   const timeline = buildTimeline(
     response(40, 0, [
       [10, -30],
@@ -61,8 +61,6 @@ test('maps revisions and times to steps', () => {
   expect([1, 9, 10, 39, 40, 99].map((revision) => stepOf(timeline, revision))).toEqual([
     0, 0, 1, 2, 3, 3,
   ]);
-  const at = (minutes: number): number => revisionAt(timeline, NOON + minutes * MINUTE);
-  expect([-60, -30, -21, 0].map(at)).toEqual([1, 10, 10, 40]);
 });
 
 test('formats times as briefly as possible', () => {

@@ -35,13 +35,6 @@ export function stepOf({ moments }: Timeline, revision: number): number {
   );
 }
 
-/** Returns the revision of the last step at or before `timeMs`. */
-export function revisionAt({ moments }: Timeline, timeMs: number): number {
-  const [oldest] = moments;
-  const known = moments.findLast((moment) => moment.timeMs > 0 && moment.timeMs <= timeMs);
-  return (known ?? oldest)?.revision ?? 1;
-}
-
 /** Returns `14:05` for today, `Mon 14:05` for this week, and otherwise `3 Dec 14:05`. */
 export function shortTime(timeMs: number, nowMs: number): string {
   const [time, now] = [new Date(timeMs), new Date(nowMs)];

@@ -1,28 +1,23 @@
 /** The History page, for one key or for a prefix. */
 import { escapeBytes } from '@conclave/base';
 import type { VNode } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { OwnPermissionsProvider } from '../access/own-permissions.js';
 import { authorAddress, authorName, fetchAuthors } from '../authors/authors.js';
-import { formText } from '../components/controls.js';
+import { Field, formText, parseRevision } from '../components/controls.js';
 import { ChangedKey } from '../components/key-names.js';
 import { Card, Notice, Page } from '../components/layout.js';
 import { QueryView } from '../components/query-view.js';
-import { TimeBar, useTimeline } from '../components/time-bar.js';
-import {
-  type Timeline,
-  buildTimeline,
-  revisionAt,
-  shortTime,
-  stepOf,
-} from '../components/timeline.js';
+import { TimeBar } from '../components/time-bar.js';
+import { type Moment, shortTime } from '../components/timeline.js';
 import { ValueDiff } from '../components/value-diff.js';
 import { agoText, countOf, countText } from '../format/units.js';
 import { fieldToParam, keyToParam, paramToField, paramToKey } from '../key-param.js';
-import { lacksLeader } from '../leader.js';
+import { fetchOwnReport, lacksLeader } from '../leader.js';
 import { useQuery } from '../query.js';
 import { navigate, parentFolder, route, routeHref, routeRevision, updateParams } from '../route.js';
 import { type ChangedKeys, describeKeyChange, fetchChangedKeys } from './changed-keys.js';
+import { type ComparisonRange, resolveRange } from './comparison-range.js';
 import { KeyHistory } from './key-history.js';
 import { RollbackButton } from './rollback-dialog.js';
 
@@ -104,101 +99,113 @@ const SPANS: Readonly<Record<string, readonly [text: string, ms: number]>> = {
 };
 const SPAN = '1h';
 
-export function Comparison(): VNode {
-  const query = useTimeline();
-  return (
-    <QueryView query={query}>
-      {(value) => <ComparisonCard timeline={buildTimeline(value)} />}
-    </QueryView>
-  );
-}
-
 interface RevisionRange {
   readonly from: number;
   /** 0 for the latest revision. */
   readonly to: number;
 }
 
-function ComparisonCard({ timeline }: { readonly timeline: Timeline }): VNode {
+/** The fields that the user has edited since the URL last changed. */
+interface TypedFields {
+  /** Encoded as a URL parameter. */
+  readonly at?: string;
+  readonly from?: string;
+}
+
+/** Every button uses the text of the fields, whether or not it has been submitted. */
+export function Comparison(): VNode {
   const { at = '', from: since = '', span = since === '' ? SPAN : '' } = route.value.params;
-  const moment = routeRevision();
+  const selected = routeRevision();
   const [refreshCount, setRefreshCount] = useState(0);
-  // Memoized, so that the range does not move while the user reads the result.
-  const other = useMemo(
-    () => Number(since) || revisionBefore(timeline, moment, SPANS[span]?.[1] ?? 0),
-    [since, span, moment, refreshCount],
+  const refresh = (): void => setRefreshCount((count) => count + 1);
+  // Not polled, so that the range does not move while the user reads the result.
+  const range = useQuery(
+    (client) => {
+      const selection = {
+        since: parseRevision(since) ?? 0,
+        spanMs: SPANS[span]?.[1] ?? 0,
+        selected,
+      };
+      return resolveRange(client, selection, async () => (await fetchOwnReport(client)).nowMs);
+    },
+    [since, span, selected, refreshCount],
   );
-  // Always compare the earlier revision to the later one.
-  const isReversed = moment !== 0 && moment < other;
-  const [from, to] = isReversed ? [moment, other] : [other, moment];
-  const end = to === 0 ? 'now' : momentText(timeline, to);
+  const [typed, setTyped] = useState<TypedFields>({});
+  useEffect(() => setTyped({}), [at, since, span]);
+  const fields = { at, from: String(range.value?.from.revision ?? ''), ...typed };
+  const submit = (newSpan?: string): void => {
+    const start = typed.from === undefined ? {} : { from: typed.from.trim(), span: '' };
+    updateParams({
+      at: fields.at,
+      ...(newSpan === undefined ? start : { span: newSpan, from: '' }),
+    });
+    setTyped({});
+  };
   return (
     <Card title="Compare revisions">
       <div class="stack">
         <ComparisonForm
-          from={from}
-          span={span}
-          isLatest={moment === 0}
-          onSubmit={() => setRefreshCount(refreshCount + 1)}
+          fields={fields}
+          span={typed.from === undefined ? span : ''}
+          onInput={(changes) => setTyped({ ...typed, ...changes })}
+          onSubmit={(newSpan) => {
+            submit(newSpan);
+            refresh();
+          }}
         />
         <RollbackButton
-          key={at}
-          at={at}
-          revision={from}
-          onDone={() => setRefreshCount((count) => count + 1)}
+          at={fields.at}
+          revision={parseRevision(fields.from)}
+          onOpen={() => submit()}
+          onDone={refresh}
         />
-        <ComparisonResult
-          key={`${at} ${from} ${to} ${refreshCount}`}
-          {...{ at, from, to }}
-          between={`Between ${momentText(timeline, from)} and ${end}`}
-        />
+        <QueryView query={range}>{(value) => <RangeResult at={at} range={value} />}</QueryView>
       </div>
     </Card>
   );
 }
 
 interface ComparisonFormProps {
-  readonly from: number;
+  readonly fields: Required<TypedFields>;
   readonly span: string;
-  readonly isLatest: boolean;
-  /** Called even if the parameters are unchanged. */
-  readonly onSubmit: () => void;
+  readonly onInput: (changes: TypedFields) => void;
+  /** Called even if the parameters are unchanged. `span` is set if the user clicked a time range. */
+  readonly onSubmit: (span?: string) => void;
 }
 
-function ComparisonForm({ from, span, isLatest, onSubmit }: ComparisonFormProps): VNode {
-  const { at = '' } = route.value.params;
+function ComparisonForm({ fields, span, onInput, onSubmit }: ComparisonFormProps): VNode {
   return (
     <form
       class="row question"
       onSubmit={(event) => {
         event.preventDefault();
-        const since = formText(event.currentTarget, 'from');
-        const isNew = since !== String(from);
-        const prefix = fieldToParam(formText(event.currentTarget, 'at'), at);
-        updateParams({ at: prefix, ...(isNew ? { from: since, span: '' } : {}) });
         onSubmit();
       }}
     >
-      <label>
-        Key prefix
-        <input name="at" key={at} defaultValue={paramToField(at)} autoComplete="off" />
-      </label>
-      <label>
-        From revision
-        <input name="from" type="number" required key={from} min={1} defaultValue={String(from)} />
-      </label>
-      <button>Compare</button>
+      <Field
+        label="Key prefix"
+        name="at"
+        value={paramToField(fields.at)}
+        onInput={(text) => onInput({ at: fieldToParam(text, fields.at) })}
+      />
+      <Field
+        label="From revision"
+        name="from"
+        inputMode="numeric"
+        value={fields.from}
+        onInput={(from) => onInput({ from })}
+      />
+      <button disabled={parseRevision(fields.from) === null}>Compare</button>
       <fieldset class="spans">
-        <legend>{isLatest ? 'Time range' : 'Time range before the selected revision'}</legend>
+        <legend>
+          {routeRevision() === 0 ? 'Time range' : 'Time range before the selected revision'}
+        </legend>
         {Object.entries(SPANS).map(([name, [text]]) => (
           <button
             key={name}
             type="button"
             aria-pressed={name === span}
-            onClick={() => {
-              updateParams({ span: name, from: '' });
-              onSubmit();
-            }}
+            onClick={() => onSubmit(name)}
           >
             {text}
           </button>
@@ -208,14 +215,27 @@ function ComparisonForm({ from, span, isLatest, onSubmit }: ComparisonFormProps)
   );
 }
 
-/** Returns the revision that was current `ms` before revision `to`. */
-function revisionBefore(timeline: Timeline, to: number, ms: number): number {
-  const end = to === 0 ? 0 : (timeline.moments[stepOf(timeline, to)]?.timeMs ?? 0);
-  return revisionAt(timeline, (end === 0 ? Date.now() : end) - ms);
+function RangeResult(props: { readonly at: string; readonly range: ComparisonRange }): VNode {
+  const { from, to, isShortened } = props.range;
+  return (
+    <>
+      {isShortened && (
+        <Notice tone="quiet" title="The comparison covers only part of this time range">
+          Earlier revisions have been compacted, or their times are unknown.
+        </Notice>
+      )}
+      <ComparisonResult
+        key={props.at}
+        at={props.at}
+        from={from.revision}
+        to={to?.revision ?? 0}
+        between={`Between ${momentText(from)} and ${to === null ? 'now' : momentText(to)}`}
+      />
+    </>
+  );
 }
 
-function momentText(timeline: Timeline, revision: number): string {
-  const { timeMs = 0 } = timeline.moments[stepOf(timeline, revision)] ?? {};
+function momentText({ revision, timeMs }: Moment): string {
   const name = `revision ${countText(revision)}`;
   return timeMs === 0 ? name : `${shortTime(timeMs, Date.now())} (${name})`;
 }

@@ -18,6 +18,7 @@ import { isLeaseExpired, saveKey } from '../keys/changes/key-changes.js';
 import { lacksLeader } from '../leader.js';
 import { useQuery } from '../query.js';
 import { keyHref, routeRevision, updateParams } from '../route.js';
+import { BackupVersions } from './backup-versions.js';
 
 const ROWS = 50;
 const ROWS_MAX = 1_000;
@@ -25,6 +26,7 @@ const REFRESH_MS = 10_000;
 
 export function KeyHistory({ name }: { readonly name: Uint8Array }): VNode {
   const [limit, setLimit] = useState(ROWS);
+  const [restoring, setRestoring] = useState<KeyVersion | null>(null);
   const query = useQuery(
     (client) => client.request(InsightService.authors, { key: name, limit }),
     [keyToParam(name), limit],
@@ -34,28 +36,53 @@ export function KeyHistory({ name }: { readonly name: Uint8Array }): VNode {
     <QueryView query={query}>
       {(response) => (
         <>
-          <Changes name={name} response={response} refresh={query.refresh} />
+          <Changes name={name} response={response} onRestore={setRestoring} />
           {response.more && limit < ROWS_MAX && (
             <button type="button" onClick={() => setLimit(Math.min(ROWS_MAX, limit * 4))}>
               Show older changes
             </button>
           )}
           {!response.more && <HistoryLimitNote response={response} />}
+          {!response.more && retainedFrom(response) > 2 && (
+            <BackupVersions
+              name={name}
+              retainedFrom={retainedFrom(response)}
+              onRestore={({ value, lease, modRevision: revision }) =>
+                setRestoring({ keyBytes: name, value, lease, revision })
+              }
+            />
+          )}
+          {restoring !== null && (
+            <RestoreDialog
+              entry={restoring}
+              onClose={() => setRestoring(null)}
+              onDone={() => {
+                updateParams({ rev: '' }, 'replace');
+                query.refresh();
+              }}
+            />
+          )}
         </>
       )}
     </QueryView>
   );
 }
 
+/** Returns the oldest revision at which the key's state is known, or 0 if nothing has been compacted. */
+function retainedFrom({ authors, compactRevision }: AuthorsResponse): number {
+  return Math.min(compactRevision, authors.at(-1)?.revision ?? compactRevision);
+}
+
+type KeyVersion = Pick<Entry, 'keyBytes' | 'value' | 'lease' | 'revision'>;
+
 interface ChangesProps {
   readonly name: Uint8Array;
   readonly response: AuthorsResponse;
-  readonly refresh: () => void;
+  readonly onRestore: (entry: Entry) => void;
 }
 
-function Changes({ name, response, refresh }: ChangesProps): VNode {
+function Changes({ name, response, onRestore }: ChangesProps): VNode {
   const { authors, compactRevision } = response;
-  const [restoring, setRestoring] = useState<Entry | null>(null);
   const selected = routeRevision();
   // Expand the last change at or before the selected revision.
   const open = selected === 0 ? authors[0] : authors.find(({ revision }) => revision <= selected);
@@ -86,23 +113,13 @@ function Changes({ name, response, refresh }: ChangesProps): VNode {
                   author={author}
                   isNewest={author === authors[0]}
                   isOldestRetained={author.revision <= compactRevision}
-                  onRestore={setRestoring}
+                  onRestore={onRestore}
                 />
               )}
             </details>
           </li>
         ))}
       </ol>
-      {restoring !== null && (
-        <RestoreDialog
-          entry={restoring}
-          onClose={() => setRestoring(null)}
-          onDone={() => {
-            updateParams({ rev: '' }, 'replace');
-            refresh();
-          }}
-        />
-      )}
     </Card>
   );
 }
@@ -197,7 +214,7 @@ function HistoryLimitNote({ response }: { readonly response: AuthorsResponse }):
 
 interface RestoreProps {
   /** The version to restore. */
-  readonly entry: Entry;
+  readonly entry: KeyVersion;
   readonly onClose: () => void;
   readonly onDone: () => void;
 }

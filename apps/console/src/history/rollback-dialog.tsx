@@ -32,33 +32,49 @@ import {
 interface RollbackButtonProps {
   /** The prefix, as a URL parameter. */
   readonly at: string;
-  readonly revision: number;
-  readonly onDone: () => void;
+  /** Null while the revision is unknown or invalid. */
+  readonly revision: number | null;
+  readonly onOpen?: () => void;
+  readonly onDone?: () => void;
 }
 
-export function RollbackButton({ at, revision, onDone }: RollbackButtonProps): VNode {
-  /** The dialog stays bound to the revision that it was opened for. */
-  const [target, setTarget] = useState<number | null>(null);
-  const [report, setReport] = useState<RollbackReport | null>(null);
+export function RollbackButton({ at, revision, onOpen, onDone }: RollbackButtonProps): VNode {
+  /** The dialog stays bound to the prefix and the revision that it was opened for. */
+  const [target, setTarget] = useState<RollbackTarget | null>(null);
+  const [done, setDone] = useState<{ readonly at: string; readonly report: RollbackReport } | null>(
+    null,
+  );
   const permission = useWriteButton(prefixSelection(paramToKey(at)));
   // The page opens without a prefix, where a rollback would affect every key.
   const attributes = at === '' ? { disabled: true, title: 'Enter a key prefix first' } : permission;
   return (
     <>
       <div class="actions">
-        <button type="button" {...attributes} onClick={() => setTarget(revision)}>
-          Roll back to revision {countText(revision)}…
-        </button>
+        {revision === null ? (
+          <button type="button" disabled>
+            Roll back…
+          </button>
+        ) : (
+          <button
+            type="button"
+            {...attributes}
+            onClick={() => {
+              setTarget({ at, revision });
+              onOpen?.();
+            }}
+          >
+            Roll back to revision {countText(revision)}…
+          </button>
+        )}
       </div>
-      {report !== null && <RollbackNotice report={report} />}
+      {done?.at === at && <RollbackNotice report={done.report} />}
       {target !== null && (
         <RollbackDialog
-          at={at}
-          revision={target}
+          {...target}
           onClose={() => setTarget(null)}
-          onDone={(result) => {
-            setReport(result);
-            onDone();
+          onDone={(report) => {
+            setDone({ at: target.at, report });
+            onDone?.();
           }}
         />
       )}

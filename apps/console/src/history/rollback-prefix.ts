@@ -12,7 +12,12 @@ import {
 } from '@conclave/diff-export';
 import { type Client, ClientError, KvService, LeaseService } from '@conclave/sdk';
 import { InsightService, type KeyValue, RangeResponse } from '@conclave/wire';
-import { type PrefixAtRevision, importStore, keyPages } from '../keys/changes/prefix-operations.js';
+import {
+  type PrefixAtRevision,
+  importStore,
+  keyPages,
+  untilAborted,
+} from '../keys/changes/prefix-operations.js';
 
 /** The plan is held in the browser's memory. */
 export const PLAN_KEYS_MAX = 100_000;
@@ -89,7 +94,7 @@ export async function rollBack(
   };
   let done = 0;
   const store = rollbackStore(client, signal);
-  try {
+  await untilAborted(signal, async () => {
     for await (const results of applyRollback(store, steps, TXN_OPS_DEFAULT)) {
       for (const { key, outcome } of results) {
         if (outcome === 'restored' || outcome === 'deleted') result[outcome]++;
@@ -98,9 +103,7 @@ export async function rollBack(
       onProgress((done += results.length));
       if (signal.aborted) break;
     }
-  } catch (error) {
-    if (error !== signal.reason) throw error;
-  }
+  });
   return result;
 }
 
@@ -128,7 +131,7 @@ async function* keysOf(
 }
 
 /** Has a member restore the revision from the continuous backup, which can take minutes. */
-async function* archivedKeys(
+export async function* archivedKeys(
   client: Client,
   { prefix, revision }: PrefixAtRevision,
   signal: AbortSignal,

@@ -3,7 +3,8 @@ import { type ReadonlySignal, signal } from '@preact/signals';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { Icon, Notice } from '../components/layout.js';
-import { type Route, parseRoute, route } from '../route.js';
+import { sessionSignal } from '../login-session.js';
+import { type Route, route } from '../route.js';
 
 interface ActionMessage {
   readonly text: string;
@@ -12,15 +13,14 @@ interface ActionMessage {
   readonly view: string;
 }
 
-const currentMessage = signal<ActionMessage | null>(null);
+const currentMessage = sessionSignal<ActionMessage | null>(null);
 const completed = signal(0);
 /** Incremented after each action, so that views of keys can reload. */
 export const completedActions: ReadonlySignal<number> = completed;
 
 /** If the action navigates, call this after the navigation. */
 export function notifySuccess(text: string, details: ComponentChildren = null): void {
-  // Read the URL directly, because the route signal is updated asynchronously.
-  currentMessage.value = { text, details, view: viewOf(parseRoute(location.hash)) };
+  currentMessage.value = { text, details, view: viewOf(route.peek()) };
   completed.value++;
 }
 

@@ -5,12 +5,13 @@ import { OwnPermissionsProvider, useWriteButton } from '../access/own-permission
 import { prefixSelection } from '../access/permissions.js';
 import { Page } from '../components/layout.js';
 import { TimeBar } from '../components/time-bar.js';
-import { paramToKey } from '../key-param.js';
+import { keyToParam, paramToKey } from '../key-param.js';
 import { route, routeRevision } from '../route.js';
 import { ActionNotice } from './action-notice.js';
 import { DeletePrefix, ExportKeys, ImportKeys } from './changes/folder-dialogs.js';
 import { NewKey } from './changes/key-dialogs.js';
 import { KeyTree } from './tree/key-tree.js';
+import { buildTreeQuery } from './tree/tree-query.js';
 import { KeyView } from './value/key-view.js';
 
 export function KeysPage(): VNode {
@@ -33,9 +34,12 @@ export function KeysPage(): VNode {
 export function FolderActions(): VNode {
   /** The dialog stays bound to its folder, even if the URL changes. */
   const [dialog, setDialog] = useState<VNode | null>(null);
-  const { at = '' } = route.value.params;
+  const { at = '', find = '' } = route.value.params;
+  const { prefix, glob } = buildTreeQuery(paramToKey(at), find);
+  const listed = { at: keyToParam(prefix), pattern: glob.length === 0 ? '' : find };
   const isLatest = routeRevision() === 0;
   const writeButtonProps = useWriteButton(prefixSelection(paramToKey(at)));
+  const deleteButtonProps = useWriteButton(prefixSelection(prefix));
   const props = { at, onClose: () => setDialog(null) };
   const button = (label: string, opened: VNode, attributes: object = writeButtonProps): VNode => (
     <button type="button" {...attributes} onClick={() => setDialog(opened)}>
@@ -46,8 +50,8 @@ export function FolderActions(): VNode {
     <>
       {isLatest && button('New key', <NewKey {...props} />)}
       {isLatest && button('Import', <ImportKeys {...props} />)}
-      {button('Export', <ExportKeys {...props} />, {})}
-      {isLatest && button('Delete all', <DeletePrefix {...props} />)}
+      {button('Export', <ExportKeys {...props} {...listed} />, {})}
+      {isLatest && button('Delete all', <DeletePrefix {...props} {...listed} />, deleteButtonProps)}
       {dialog}
     </>
   );

@@ -2,10 +2,10 @@
 import { ExtensionMetadata, encodeUtf8, toByteString } from '@conclave/base';
 import { type Client, type ClientError, type Watch, prefix } from '@conclave/sdk';
 import { InsightService } from '@conclave/wire';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { paramToKey } from '../key-param.js';
 import { toClientError } from '../query.js';
-import { useClientEffect } from '../login-session.js';
+import { permissionsVersion, useClientEffect } from '../login-session.js';
 import { ChangeFeed, type ChangeSource, RevisionTimes } from './change-feed.js';
 
 export interface WatchFilter {
@@ -72,6 +72,11 @@ export function useFeed({ at, pattern, only, revision }: WatchFilter): ChangeFee
     },
     [at, pattern, only, revision, tries],
   );
+  // A running watch is not restarted, because that would clear its changes.
+  const isDenied = state?.failure?.code === 'permission-denied';
+  useEffect(() => {
+    if (isDenied) setTries(tries + 1);
+  }, [permissionsVersion.value]);
   return state === null ? null : { ...state, refresh: () => setTries(tries + 1) };
 }
 

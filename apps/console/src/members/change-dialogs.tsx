@@ -4,6 +4,7 @@ import {
   type LearnerProgress,
   type MemberFacts,
   type MembershipRisk,
+  discoveryState,
   exampleUrl,
   faultTolerance,
   learnerProgress,
@@ -28,7 +29,7 @@ import type { ClusterSnapshot } from '../overview/cluster-snapshot.js';
 import { toClientError } from '../query.js';
 import { route, updateParams } from '../route.js';
 import { useClientEffect } from '../login-session.js';
-import { addLearner, clientUrlFor, promoteMember, removeMember } from './changes.js';
+import { addLearner, clientUrlFor, isNameTaken, promoteMember, removeMember } from './changes.js';
 
 export type MembershipChange =
   | { readonly what: 'add' }
@@ -77,6 +78,8 @@ interface NewMember {
   readonly peer: string;
   /** If empty, it is derived from the peer URL. */
   readonly client: string;
+  /** The member that it replaces, whose name it may take. */
+  readonly replacedID?: bigint;
 }
 
 function showJoinProgress(id: bigint, { name, client }: NewMember, stays = false): void {
@@ -92,8 +95,13 @@ export function hideJoinProgress(): void {
   updateParams({ join: '', name: '', client: '', stays: '' });
 }
 
-function isComplete({ name, peer }: NewMember): boolean {
-  return name.trim() !== '' && parsePeerUrls([peer]) !== null;
+function hasTakenName({ name, replacedID }: NewMember, { cluster }: ClusterSnapshot): boolean {
+  const members = cluster.members.map(({ member }) => member);
+  return isNameTaken(name, members, replacedID);
+}
+
+function isValid(of: NewMember, snapshot: ClusterSnapshot): boolean {
+  return of.name.trim() !== '' && !hasTakenName(of, snapshot) && parsePeerUrls([of.peer]) !== null;
 }
 
 function AddDialog({ snapshot, onClose }: ChangeProps): VNode {
@@ -103,7 +111,7 @@ function AddDialog({ snapshot, onClose }: ChangeProps): VNode {
   const run: DialogAction = async (client) => {
     showJoinProgress(await addLearner(client, [newMember.peer.trim()]), newMember, stays);
   };
-  const isReady = isComplete(newMember);
+  const isReady = isValid(newMember, snapshot);
   return (
     <Dialog title="Add member" onClose={onClose} isReady={isReady} action={{ name: 'Add', run }}>
       <p>
@@ -132,13 +140,18 @@ interface NewMemberFieldsProps {
 function NewMemberFields({ of, snapshot, onInput }: NewMemberFieldsProps): VNode {
   const members = snapshot.cluster.members.map(({ member }) => member);
   const warning = plaintextPeerWarning([of.peer.trim()], members);
-  const bind = (field: keyof NewMember) => ({
+  const bind = (field: 'name' | 'peer' | 'client') => ({
     value: of[field],
     onInput: (value: string) => onInput({ ...of, [field]: value }),
   });
   return (
     <>
       <Field label="Name" required autofocus placeholder="n4" {...bind('name')} />
+      {hasTakenName(of, snapshot) && (
+        <p class="fault" role="alert">
+          A member named {of.name.trim()} already exists. Choose another name.
+        </p>
+      )}
       <Field
         label="Peer URL"
         required
@@ -189,7 +202,12 @@ function TransferLeadershipDialog({ of, onClose, onDone }: MemberChangeProps): V
 function ReplaceDialog({ of, snapshot, onClose }: MemberChangeProps): VNode {
   const { member } = of;
   const [peer = '', url = ''] = [member.peerURLs[0], member.clientURLs[0]];
-  const [newMember, setNewMember] = useState<NewMember>({ name: member.name, peer, client: url });
+  const [newMember, setNewMember] = useState<NewMember>({
+    name: member.name,
+    peer,
+    client: url,
+    replacedID: member.ID,
+  });
   // Once the member is removed, a retry skips the removal and its preconditions.
   const removed = useRef(false);
   const peerURLs = [newMember.peer.trim()];
@@ -199,7 +217,7 @@ function ReplaceDialog({ of, snapshot, onClose }: MemberChangeProps): VNode {
     <Dialog
       title={`Replace ${memberDisplayName(of)}`}
       onClose={onClose}
-      isReady={problem === null && isComplete(newMember)}
+      isReady={problem === null && isValid(newMember, snapshot)}
       action={{
         name: 'Replace',
         isDestructive: true,
@@ -372,6 +390,12 @@ function StartCommand({
     <div class="stack">
       <p>Start the member on its host with an empty data directory. {otherFlagsText(members)}</p>
       <Command>{startCommandLines(start, one.member, members).join('\n')}</Command>
+      {discoveryState(snapshot.cluster.members).state !== 'unused' && (
+        <p>
+          If the other members use discovery, restart this member once it has joined, with their
+          discovery flags instead of <code>--initial-cluster</code>.
+        </p>
+      )}
       <p class="muted">Waiting for the member to start…</p>
     </div>
   );

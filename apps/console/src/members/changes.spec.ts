@@ -1,6 +1,6 @@
 import { type Client, ClientError } from '@conclave/sdk';
 import { ClusterService, Member } from '@conclave/wire';
-import { addLearner, clientUrlFor, promoteMember, removeMember } from './changes.js';
+import { addLearner, clientUrlFor, isNameTaken, promoteMember, removeMember } from './changes.js';
 
 const URLS = ['http://new:2380'];
 const failed = (code: ClientError['code'], text: string): ClientError =>
@@ -57,4 +57,12 @@ test('derives the client URL from the peer URL', () => {
   const secure = Member.create({ clientURLs: ['https://10.0.0.1:2379'] });
   expect(clientUrlFor('http://10.0.0.4:2380', [secure])).toBe('https://10.0.0.4:2379');
   expect(clientUrlFor('10.0.0.4', [])).toBe('');
+});
+
+test('a name is taken unless it belongs to the member that is replaced', () => {
+  const members = [Member.create({ ID: 1n, name: 'n1' }), Member.create({ ID: 2n })];
+  expect(isNameTaken(' n1 ', members)).toBe(true);
+  expect(isNameTaken('n1', members, 2n)).toBe(true);
+  expect(isNameTaken('n1', members, 1n)).toBe(false);
+  expect(isNameTaken('', members)).toBe(false);
 });

@@ -61,6 +61,12 @@ async function listMembers(client: RequestClient): Promise<readonly Member[]> {
   return (await client.request(ClusterService.memberList, { linearizable: true })).members;
 }
 
+/** The cluster accepts any name, but two members with one name cannot start, or replace each other. */
+export function isNameTaken(name: string, members: readonly Member[], replacedID = 0n): boolean {
+  const wanted = name.trim();
+  return wanted !== '' && members.some((one) => one.name === wanted && one.ID !== replacedID);
+}
+
 /**
  * Suggests a client URL by subtracting 1 from the port: `http://host:2379` for `http://host:2380`.
  * The scheme is that of the other members' client URLs.

@@ -9,7 +9,7 @@ import type { VNode } from 'preact';
 import { CopyButton, Tag, type Tone } from '../components/layout.js';
 import { routeHref } from '../route.js';
 import { type FindingGroup, groupFindings } from './health.js';
-import { SpaceButton } from './storage.js';
+import { SpaceButton, type SpaceRemedy } from './storage.js';
 
 const TONES: Readonly<Record<Diagnosis['level'], Tone>> = {
   trouble: 'bad',
@@ -49,8 +49,7 @@ interface FindingsProps<T> {
   readonly facts: ClusterFacts;
   /** Only administrators get buttons that change the cluster. */
   readonly isAdmin: boolean;
-  /** Called after an action on a finding. */
-  readonly done: () => void;
+  readonly onRemedy: (remedy: SpaceRemedy) => void;
 }
 
 export function Findings({ of, ...props }: FindingsProps<readonly Diagnosis[]>): VNode | null {
@@ -67,7 +66,7 @@ export function Findings({ of, ...props }: FindingsProps<readonly Diagnosis[]>):
 }
 
 /**
- * Returns a Preact key that does not depend on the text, so that an open dialog survives an update.
+ * Returns a Preact key that does not depend on the text, so that an expanded row survives an update.
  */
 function keyOf(groups: readonly FindingGroup[], at: number): string {
   const code = groups[at]?.first.code ?? '';
@@ -76,7 +75,7 @@ function keyOf(groups: readonly FindingGroup[], at: number): string {
 }
 
 /** Critical findings are expanded by default. */
-function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): VNode {
+function FindingRow({ of, facts, isAdmin, onRemedy }: FindingsProps<FindingGroup>): VNode {
   const { first: one, similar } = of;
   const { parts } = one;
   const command = parts.find(({ isCommand }) => isCommand)?.text;
@@ -110,7 +109,9 @@ function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): 
         {command !== undefined && <CopyButton text={command} />}
       </details>
       <div class="actions">
-        {isAboutSpace && isAdmin && !one.isBlocked && <SpaceButton facts={facts} done={done} />}
+        {isAboutSpace && isAdmin && !one.isBlocked && (
+          <SpaceButton facts={facts} onClick={onRemedy} />
+        )}
         {page !== undefined && (
           <a class="button" href={routeHref(page[0])}>
             {page[1]}

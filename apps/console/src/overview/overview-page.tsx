@@ -19,7 +19,7 @@ import {
 } from '@conclave/diagnostics';
 import type { ReportResponse } from '@conclave/wire';
 import type { ComponentChildren, VNode } from 'preact';
-import { useMemo } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { Card, Facts, Notice, Page } from '../components/layout.js';
 import { MemberRole, RestartSafety, lagText, useEvidence } from '../components/member-state.js';
 import { Plot } from '../components/plot.js';
@@ -33,7 +33,14 @@ import {
   spanText,
   timeText,
 } from '../format/units.js';
+import {
+  type MemberBackups,
+  backupRows,
+  lastUsableBackup,
+  unlistedMembers,
+} from '../backups/backup-rows.js';
 import { continuousBackupText } from '../backups/continuous-backup.js';
+import { fetchBackups } from '../backups/requests.js';
 import { GatewaysCard } from '../members/activity-cards.js';
 import { useQuery } from '../query.js';
 import { routeHref } from '../route.js';
@@ -50,13 +57,12 @@ import { LoadHistory, type LoadPoint } from './load.js';
 import { PrefixQuotasCard } from './quotas.js';
 import {
   fetchKeyspaceUsage,
-  fetchLatestBackup,
   fetchLeaseCount,
   fetchLoad,
   fetchQuotas,
   fetchSnapshot,
 } from './requests.js';
-import { QuotaCard } from './storage.js';
+import { QuotaCard, SpaceDialog, type SpaceRemedy } from './storage.js';
 
 const QUOTAS_POLL_MS = 5_000;
 const USAGE_POLL_MS = 20_000;
@@ -94,12 +100,15 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
     USAGE_POLL_MS,
   );
   const leases = useQuery(fetchLeaseCount, [], SLOW_POLL_MS);
-  const reporting = snapshot.reports.map(({ header }) => header?.memberId ?? 0n);
-  const backup = useQuery(
-    (client, signal) => fetchLatestBackup(client, signal, reporting),
-    [reporting.length],
+  const members = snapshot.cluster.members.map(({ member }) => member);
+  const { value: listings } = useQuery(
+    async (client, signal) => (snapshot.isAdmin ? fetchBackups(client, signal, members) : null),
+    [snapshot.reports.length, snapshot.isAdmin],
     SLOW_POLL_MS,
   );
+  const backup = listings && lastUsableBackup(listings);
+  /** The dialog is not inside its button's finding or card, which disappears while it frees space. */
+  const [remedy, setRemedy] = useState<SpaceRemedy | null>(null);
   const quotas = useQuery(
     async (client, signal) => (snapshot.isAdmin ? fetchQuotas(client, signal) : null),
     [snapshot.isAdmin],
@@ -112,7 +121,8 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
     leases: leases.value,
     prefixes: usage.value?.prefixes ?? null,
     quotas: quotas.value === null ? [] : [quotas.value],
-    backup: backup.value,
+    backup: backup && { atMs: backup.timeMs, bytes: backup.bytes },
+    areBackupsListed: listings !== null,
   };
   const findings = diagnoseCluster(facts);
   const isBlocked = changeBlocker(findings) !== null;
@@ -120,7 +130,7 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
   return (
     <>
       <Headline snapshot={snapshot} findings={findings} isFresh={evidence.isFresh} />
-      <Findings of={findings} facts={facts} isAdmin={snapshot.isAdmin} done={refresh} />
+      <Findings of={findings} facts={facts} isAdmin={snapshot.isAdmin} onRemedy={setRemedy} />
       <ul class="members" aria-label="Members">
         {snapshot.members.map((one) => (
           <MemberCard
@@ -134,17 +144,34 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
       </ul>
       <LoadCard members={facts.members} />
       <div class="halves">
-        <GatewaysCard
-          members={facts.members.map(({ member }) => member)}
-          isAdmin={snapshot.isAdmin}
-        />
+        <GatewaysCard members={members} isAdmin={snapshot.isAdmin} />
         <DiscoveryCard members={facts.members} />
       </div>
       {quotas.value !== null && <PrefixQuotasCard of={quotas.value} refresh={quotas.refresh} />}
       <div class="halves">
-        <QuotaCard facts={facts} usage={usage} mayCompact={mayCompact} />
-        <ClusterCard facts={facts} reports={snapshot.reports} usage={usage.value} />
+        <QuotaCard
+          facts={facts}
+          usage={usage}
+          onReclaim={mayCompact ? () => setRemedy('reclaim') : null}
+        />
+        <ClusterCard
+          facts={facts}
+          reports={snapshot.reports}
+          usage={usage.value}
+          backupText={lastBackupText(facts, listings, snapshot.isAdmin)}
+        />
       </div>
+      {remedy !== null && (
+        <SpaceDialog
+          remedy={remedy}
+          facts={facts}
+          onClose={() => {
+            setRemedy(null);
+            refresh();
+            usage.refresh();
+          }}
+        />
+      )}
     </>
   );
 }
@@ -231,9 +258,10 @@ interface ClusterCardProps {
   readonly facts: ClusterFacts;
   readonly reports: readonly ReportResponse[];
   readonly usage: KeyspaceUsage | null;
+  readonly backupText: string;
 }
 
-function ClusterCard({ facts, reports, usage }: ClusterCardProps): VNode {
+function ClusterCard({ facts, reports, usage, backupText }: ClusterCardProps): VNode {
   const revision = Math.max(0, ...reports.map(({ header }) => header?.revision ?? 0));
   const watches = facts.members.reduce((sum, { metrics }) => {
     return sum + (metrics?.value('etcd_debugging_mvcc_watcher_total') ?? 0);
@@ -244,7 +272,7 @@ function ClusterCard({ facts, reports, usage }: ClusterCardProps): VNode {
     <Card title="Cluster">
       <Facts
         of={[
-          backupFact(facts),
+          backupFact(facts, backupText),
           ['Keys', <a href={routeHref('keys')}>{known(keys)}</a>],
           ['Revision', <a href={routeHref('history')}>{countText(revision)}</a>],
           ['Leases', <a href={routeHref('live', { view: 'leases' })}>{known(facts.leases)}</a>],
@@ -264,16 +292,32 @@ function keysOf(members: ClusterFacts['members']): number | null {
   return counts.length === 0 ? null : Math.max(...counts);
 }
 
-function backupFact(facts: ClusterFacts): readonly [string, ComponentChildren] {
+function backupFact(facts: ClusterFacts, lastText: string): readonly [string, ComponentChildren] {
   const link = (text: string): VNode => <a href={routeHref('backups')}>{text}</a>;
   const continuous = continuousBackup(facts.members);
   if (continuous !== null) return ['Continuous backup', link(continuousBackupText(continuous))];
+  return ['Last backup', link(lastText)];
+}
+
+/** `listings` is null until the directories have been read, which only an administrator may do. */
+function lastBackupText(
+  facts: ClusterFacts,
+  listings: readonly MemberBackups[] | null,
+  isAdmin: boolean,
+): string {
+  if (isAdmin && listings === null) return 'unknown';
   const last = latestBackup(facts);
-  const words =
-    last === null
-      ? 'none recorded'
-      : `${agoText(last.atMs, facts.nowMs)}, ${formatBytes(last.bytes)}`;
-  return ['Last backup', link(words)];
+  const found = last && `${agoText(last.atMs, facts.nowMs)}, ${formatBytes(last.bytes)}`;
+  const silent = facts.members.filter(
+    ({ member, metrics }) => member.name !== '' && metrics === null,
+  );
+  const unlisted =
+    listings === null ? silent.map(({ member }) => member) : unlistedMembers(listings);
+  if (unlisted.length === 0) {
+    return found ?? (backupRows(listings ?? []).length > 0 ? 'all are corrupt' : 'none recorded');
+  }
+  const names = unlisted.map((member) => memberDisplayName({ member })).join(', ');
+  return `${found ?? 'unknown'}; no listing from ${names}`;
 }
 
 function accessText(isOn: boolean | null): ComponentChildren {

@@ -18,7 +18,15 @@ test('sets edited fields and clears emptied ones', () => {
   expect(requestOf(before, form)).toEqual(QuotaSetRequest.create({ prefix, ...changes }));
 });
 
-test.each([{ bytes: '4 MB' }, { bytes: '0' }, { keys: '-1' }, { rate: '1.5' }])(
+test.each([
+  ['500 MB', 500_000_000],
+  ['1.1kB', 1_100],
+  ['500 MiB', 524_288_000],
+])('reads the size %s', (bytes, maxBytes) => {
+  expect(requestOf(before, { ...formOf(before), bytes })).toMatchObject({ maxBytes });
+});
+
+test.each([{ bytes: '4 M' }, { bytes: '0' }, { keys: '-1' }, { rate: '1.5' }])(
   'rejects %j',
   (edit) => {
     expect(requestOf(before, { ...formOf(before), ...edit })).toContain('must be');

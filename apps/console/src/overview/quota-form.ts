@@ -22,11 +22,11 @@ export function formOf({ maxBytes, maxKeys, writesPerSecond, priority }: QuotaLi
  */
 export function requestOf(before: QuotaLimits, form: QuotaForm): QuotaSetRequest | string {
   const [bytes, keys, rate] = [
-    limitOf(form.bytes, parseBytes),
+    limitOf(form.bytes, parseSize),
     limitOf(form.keys, parseCount),
     limitOf(form.rate, parseCount),
   ];
-  if (bytes === null) return 'The size limit must be a size such as 4096, 512 MiB or 2 GiB.';
+  if (bytes === null) return 'The size limit must be a size such as 4096, 500 MB or 2 GiB.';
   if (keys === null) return 'The key limit must be a positive integer.';
   if (rate === null) return 'The write limit must be a positive integer.';
   const { priority } = form;
@@ -52,4 +52,12 @@ function limitOf(text: string, parse: (text: string) => number | null): number |
 
 function parseCount(text: string): number | null {
   return /^\d{1,15}$/.test(text) ? Number(text) : null;
+}
+
+/** Also accepts the decimal units in which the console shows sizes. A bare `M` remains ambiguous. */
+function parseSize(text: string): number | null {
+  const [, amount, prefix] = /^(\d+(?:\.\d+)?) ?([kKMGT])B$/.exec(text) ?? [];
+  if (prefix === undefined) return parseBytes(text);
+  const bytes = Math.round(Number(amount) * 1_000 ** ('KMGT'.indexOf(prefix.toUpperCase()) + 1));
+  return Number.isSafeInteger(bytes) ? bytes : null;
 }

@@ -17,7 +17,7 @@ import { Dialog, type DialogAction } from '../components/dialog.js';
 import { PrefixLink } from '../components/key-names.js';
 import { Card, Tag, UsageMeter } from '../components/layout.js';
 import { countText } from '../format/units.js';
-import { formOf, requestOf } from './quota-form.js';
+import { type QuotaForm, formOf, requestOf } from './quota-form.js';
 
 const TITLE = 'Quotas by prefix';
 const COLUMNS = [
@@ -50,7 +50,7 @@ export function PrefixQuotasCard({ of, refresh }: PrefixQuotasProps): VNode {
     refresh();
   };
   const edit = (limits: QuotaLimits | null): void =>
-    setDialog(<QuotaDialog limits={limits} onClose={close} />);
+    setDialog(<QuotaDialog limits={limits} quotas={quotas} onClose={close} />);
   return (
     <Card
       title={TITLE}
@@ -151,34 +151,53 @@ interface QuotaDialogProps<Limits> {
   readonly onClose: () => void;
 }
 
-/** Creates a quota if `limits` is null. */
-function QuotaDialog({ limits, onClose }: QuotaDialogProps<QuotaLimits | null>): VNode {
-  const [prefix, setPrefix] = useState('');
-  const before = limits ?? QuotaLimits.create({ prefix: encodeUtf8(prefix) });
-  const [form, setForm] = useState(formOf(before));
+/** Creates a quota if `limits` is null. If the prefix is among `quotas`, that quota is edited instead. */
+function QuotaDialog({
+  limits,
+  quotas,
+  onClose,
+}: QuotaDialogProps<QuotaLimits | null> & { readonly quotas: readonly PrefixQuota[] }): VNode {
+  const [typed, setTyped] = useState('');
+  const prefix = encodeUtf8(typed.trim());
+  const [known, setKnown] = useState(quotas.map((one) => one.limits));
+  const hasPrefix = (one: QuotaLimits): boolean => equalBytes(one.prefix, prefix);
+  const existing = limits ?? known.find(hasPrefix);
+  const before = existing ?? QuotaLimits.create({ prefix });
+  const [edits, setEdits] = useState<Partial<QuotaForm>>({});
+  const form = { ...formOf(before), ...edits };
   const field = (name: 'bytes' | 'keys' | 'rate') => ({
     value: form[name],
     placeholder: 'No limit',
-    onInput: (text: string) => setForm((last) => ({ ...last, [name]: text })),
+    onInput: (text: string) => setEdits((last) => ({ ...last, [name]: text })),
   });
-  const run: DialogAction = async (client, signal) => {
+  const run: DialogAction = async (client) => {
     const request = requestOf(before, form);
     if (typeof request === 'string') throw new Error(request);
-    if (limits === null) {
-      const { quotas } = await client.request(QuotaService.list, {}, { signal });
-      if (
-        quotas.some((one) => one.limits !== null && equalBytes(one.limits.prefix, before.prefix))
-      ) {
-        throw new Error(`The prefix ${prefix} already has a quota. Edit that quota instead.`);
+    if (existing === undefined) {
+      const listed = await client.request(QuotaService.list, {});
+      const current = listed.quotas.flatMap((one) => one.limits ?? []);
+      setKnown(current);
+      if (current.some(hasPrefix)) {
+        throw new Error('Another client has set a quota on this prefix. Review it and try again.');
       }
     }
-    await client.request(QuotaService.set, request, { signal });
+    await client.request(QuotaService.set, request);
   };
   const title = limits === null ? 'Add quota' : `Edit the quota of ${escapeBytes(limits.prefix)}`;
   return (
-    <Dialog title={title} onClose={onClose} action={{ name: 'Save quota', run }}>
+    <Dialog
+      title={title}
+      onClose={onClose}
+      isReady={limits !== null || prefix.length > 0}
+      action={{ name: 'Save quota', run }}
+    >
       {limits === null && (
-        <Field label="Prefix" placeholder="app/" value={prefix} onInput={setPrefix} required />
+        <Field label="Prefix" placeholder="app/" value={typed} onInput={setTyped} required />
+      )}
+      {limits === null && existing !== undefined && (
+        <p role="status">
+          This prefix already has a quota. It keeps the limits that you do not change.
+        </p>
       )}
       <Field
         label="Size limit"
@@ -192,7 +211,7 @@ function QuotaDialog({ limits, onClose }: QuotaDialogProps<QuotaLimits | null>):
         <Select
           value={String(form.priority)}
           options={PRIORITIES}
-          onChange={(value) => setForm({ ...form, priority: Number(value) as QuotaPriority })}
+          onChange={(value) => setEdits({ ...edits, priority: Number(value) as QuotaPriority })}
         />
       </label>
       <p class="muted">

@@ -1,5 +1,5 @@
 /** The requests of the Overview page. */
-import type { BackupFacts, SeriesName } from '@conclave/diagnostics';
+import type { SeriesName } from '@conclave/diagnostics';
 import { type Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import {
   AlarmAction,
@@ -129,31 +129,10 @@ export async function fetchKeyspaceUsage(
   return parseKeyspaceUsage(json);
 }
 
-/** Returns the newest backup on any member that responds, or null. */
-export async function fetchLatestBackup(
-  client: Client,
-  signal: AbortSignal,
-  members: readonly bigint[],
-): Promise<BackupFacts | null> {
+/** Requires the root role. */
+export function fetchQuotas(client: Client, signal: AbortSignal): Promise<QuotaListResponse> {
   const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
-  const found = await Promise.all(
-    members.map((memberID) =>
-      resultOrNull(client.request(InsightService.backups, { memberID }, options)),
-    ),
-  );
-  const [newest] = found
-    .flatMap((one) => one?.backups ?? [])
-    .toSorted((a, b) => b.timeMs - a.timeMs);
-  return newest === undefined ? null : { atMs: newest.timeMs, bytes: newest.bytes };
-}
-
-/** Returns null if the request fails. Requires the root role. */
-export function fetchQuotas(
-  client: Client,
-  signal: AbortSignal,
-): Promise<QuotaListResponse | null> {
-  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
-  return resultOrNull(client.request(QuotaService.list, { serializable: true }, options));
+  return client.request(QuotaService.list, { serializable: true }, options);
 }
 
 export async function fetchLeaseCount(client: Client, signal: AbortSignal): Promise<number> {

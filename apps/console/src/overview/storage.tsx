@@ -8,7 +8,6 @@ import {
 } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import { Dialog, type DialogAction } from '../components/dialog.js';
 import { PrefixLink } from '../components/key-names.js';
 import { Card, UsageMeter } from '../components/layout.js';
@@ -24,10 +23,11 @@ const HISTORY_FRACTION_MIN = 0.2;
 interface QuotaCardProps {
   readonly facts: ClusterFacts;
   readonly usage: QueryState<KeyspaceUsage>;
-  readonly mayCompact: boolean;
+  /** Null if the user may not compact. */
+  readonly onReclaim: (() => void) | null;
 }
 
-export function QuotaCard({ facts, usage, mayCompact }: QuotaCardProps): VNode {
+export function QuotaCard({ facts, usage, onReclaim }: QuotaCardProps): VNode {
   const space = highestQuotaUsage(facts.members);
   return (
     <Card title="Storage usage">
@@ -46,7 +46,11 @@ export function QuotaCard({ facts, usage, mayCompact }: QuotaCardProps): VNode {
             {value.historyBytes > HISTORY_FRACTION_MIN * usedBytes(value) && (
               <div class="row">
                 <p class="muted">Key history uses {formatBinaryBytes(value.historyBytes)}.</p>
-                {mayCompact && <ReclaimSpaceButton facts={facts} done={usage.refresh} />}
+                {onReclaim !== null && (
+                  <button class="small" onClick={onReclaim}>
+                    Reclaim space
+                  </button>
+                )}
               </div>
             )}
           </>
@@ -106,57 +110,44 @@ function percentText(fraction: number): string {
 
 // Dialogs that reclaim storage space and disarm the NOSPACE alarm.
 
-interface SpaceProps {
+export type SpaceRemedy = NonNullable<ReturnType<typeof spaceRemedy>>;
+
+interface SpaceButtonProps {
   readonly facts: ClusterFacts;
-  /** Called when the dialog closes, whether or not the action ran. */
-  readonly done: () => void;
+  readonly onClick: (remedy: SpaceRemedy) => void;
 }
 
 /**
  * The alarm stays active after space is freed. Offers to disarm it, or to reclaim space if that is
  * still needed.
  */
-export function SpaceButton({ facts, done }: SpaceProps): VNode | null {
-  const [isOpen, open, close] = useOpen(done);
-  const remedy = isOpen ? 'disarm' : spaceRemedy(facts.members);
+export function SpaceButton({ facts, onClick }: SpaceButtonProps): VNode | null {
+  const remedy = spaceRemedy(facts.members);
   if (remedy === null) return null;
-  if (remedy === 'reclaim') return <ReclaimSpaceButton facts={facts} done={done} />;
   return (
-    <>
-      <button class="small main" onClick={open}>
-        Disarm alarm
-      </button>
-      {isOpen && <AlarmDialog done={close} />}
-    </>
+    <button class={remedy === 'reclaim' ? 'small' : 'small main'} onClick={() => onClick(remedy)}>
+      {remedy === 'reclaim' ? 'Reclaim space' : 'Disarm alarm'}
+    </button>
   );
 }
 
-export function ReclaimSpaceButton({ facts, done }: SpaceProps): VNode {
-  const [isOpen, open, close] = useOpen(done);
-  return (
-    <>
-      <button class="small" onClick={open}>
-        Reclaim space
-      </button>
-      {isOpen && <ReclaimSpaceDialog facts={facts} done={close} />}
-    </>
-  );
+interface SpaceProps {
+  readonly facts: ClusterFacts;
+  readonly onClose: () => void;
 }
 
-function useOpen(done: () => void): [isOpen: boolean, open: () => void, close: () => void] {
-  const [isOpen, setOpen] = useState(false);
-  const close = (): void => {
-    setOpen(false);
-    done();
-  };
-  return [isOpen, () => setOpen(true), close];
+export function SpaceDialog({
+  remedy,
+  ...props
+}: SpaceProps & { readonly remedy: SpaceRemedy }): VNode {
+  return remedy === 'reclaim' ? <ReclaimSpaceDialog {...props} /> : <AlarmDialog {...props} />;
 }
 
-function AlarmDialog({ done }: Pick<SpaceProps, 'done'>): VNode {
+function AlarmDialog({ onClose }: SpaceProps): VNode {
   return (
     <Dialog
       title="Disarm the NOSPACE alarm"
-      onClose={done}
+      onClose={onClose}
       action={{ name: 'Disarm alarm', run: disarm }}
     >
       <p>
@@ -167,13 +158,13 @@ function AlarmDialog({ done }: Pick<SpaceProps, 'done'>): VNode {
   );
 }
 
-function ReclaimSpaceDialog({ facts, done }: SpaceProps): VNode {
+function ReclaimSpaceDialog({ facts, onClose }: SpaceProps): VNode {
   const revision = Math.max(...facts.members.map(({ status }) => status?.header?.revision ?? 0));
   const run: DialogAction = (client) => reclaimSpace(client, revision);
   return (
     <Dialog
       title="Compact and defragment"
-      onClose={done}
+      onClose={onClose}
       action={{ name: 'Compact and defragment', isDestructive: true, run }}
     >
       <p>

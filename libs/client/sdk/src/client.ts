@@ -166,7 +166,7 @@ export class Client extends Recipes {
   }
 
   /** @internal */
-  get caller(): RecipeClient['caller'] {
+  get caller(): RecipeClient['caller'] & Pick<Caller, 'channels'> {
     return this.#caller;
   }
 

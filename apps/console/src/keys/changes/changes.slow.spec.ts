@@ -53,7 +53,7 @@ test('saves only if the key is unchanged, and keeps its lease', async () => {
   expect((await saveKey(client, { key, value: encodeUtf8('4'), base: null })).isSaved).toBe(false);
 });
 
-test('does not report a new key as created if an existing one has its value but another lease', async () => {
+test('does not report a new key as created if an existing one has the same value', async () => {
   const { id: lease } = await client.lease({ ttl: 60 });
   await client.kv.put('permanent', '1');
   await client.kv.put('leased', '1', { lease });
@@ -63,8 +63,9 @@ test('does not report a new key as created if an existing one has its value but 
   };
   expect(await creates('permanent', lease)).toBe(false);
   expect(await creates('leased', 0n)).toBe(false);
-  // Simulates a retry after a lost response.
-  expect(await creates('leased', lease)).toBe(true);
+  expect(await creates('permanent', 0n)).toBe(false);
+  expect(await creates('leased', lease)).toBe(false);
+  expect(await creates('absent', lease)).toBe(true);
 });
 
 test('moves a key with its lease, unless the destination exists or the key changed', async () => {

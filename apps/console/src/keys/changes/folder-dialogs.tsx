@@ -8,7 +8,7 @@ import { Dialog, type DialogAction } from '../../components/dialog.js';
 import { downloadAs } from '../../components/download.js';
 import { useAbortableEffect } from '../../components/hooks.js';
 import { KeyNames } from '../../components/key-names.js';
-import { Command } from '../../components/layout.js';
+import { Command, Notice } from '../../components/layout.js';
 import { ErrorNotice, QueryView } from '../../components/query-view.js';
 import { countOf, countText, formatBytes } from '../../format/units.js';
 import { describePrefix, paramToKey } from '../../key-param.js';
@@ -29,7 +29,21 @@ const PREVIEW_KEYS = 10;
 /** Deleting more keys than this requires typing their number. */
 const CONFIRMATION_THRESHOLD = 10;
 
-export function DeletePrefix({ at, onClose }: FolderDialogProps): VNode {
+interface PrefixDialogProps extends FolderDialogProps {
+  /** The glob pattern that the list is filtered by, if any. It does not limit the action. */
+  readonly pattern: string;
+}
+
+function IgnoredPattern({ at, pattern }: Omit<PrefixDialogProps, 'onClose'>): VNode | null {
+  if (pattern === '') return null;
+  return (
+    <Notice tone="warn" title={`This is not limited to the matches of ${pattern}`}>
+      It includes every key {describePrefix(at)}. To narrow it, search for a prefix instead.
+    </Notice>
+  );
+}
+
+export function DeletePrefix({ at, pattern, onClose }: PrefixDialogProps): VNode {
   const range = prefix(paramToKey(at));
   const query = useQuery(
     (client) => client.kv.list(range, { keysOnly: true, limit: PREVIEW_KEYS }),
@@ -59,6 +73,7 @@ export function DeletePrefix({ at, onClose }: FolderDialogProps): VNode {
       }}
       onClose={onClose}
     >
+      <IgnoredPattern at={at} pattern={pattern} />
       <QueryView query={query}>{(found) => <DeletionPreview {...found} at={at} />}</QueryView>
       {confirmation !== '' && (
         <Field
@@ -113,7 +128,7 @@ function resultMessage(
 /** Above this count, the dialog recommends the CLI, because the browser buffers the file. */
 const MANY_KEYS = 100_000;
 
-export function ExportKeys({ at, onClose }: FolderDialogProps): VNode {
+export function ExportKeys({ at, pattern, onClose }: PrefixDialogProps): VNode {
   const start = paramToKey(at);
   const revision = routeRevision();
   const query = useQuery(
@@ -140,6 +155,7 @@ export function ExportKeys({ at, onClose }: FolderDialogProps): VNode {
       action={{ name: 'Export', run }}
       onClose={onClose}
     >
+      <IgnoredPattern at={at} pattern={pattern} />
       <QueryView query={query}>
         {({ count }) => (
           <p>
@@ -206,9 +222,10 @@ export function ImportKeys({ onClose }: FolderDialogProps): VNode {
     [file, onlyAbsent],
   );
   const preview = outcome instanceof ClientError ? null : outcome;
-  const run: DialogAction = async (client) => {
+  const run: DialogAction = async (client, canceled) => {
     if (file === null || preview === null) return;
-    const { isSorted, signal } = preview;
+    const { isSorted } = preview;
+    const signal = AbortSignal.any([canceled, preview.signal]);
     const rules = { onlyAbsent, dryRun: false };
     const source = { file, isSorted };
     const result = await importKeys(client, source, rules, setProgress, signal);

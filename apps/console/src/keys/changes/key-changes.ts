@@ -36,8 +36,9 @@ export async function saveKey(client: Client, write: KeyWrite): Promise<SaveResu
   });
   if (succeeded) return { isSaved: true, revision };
   const theirs = results[0];
-  // The same value and lease count as success, which covers a retry after a lost response.
-  const isSame = theirs !== null && theirs.lease === lease && equalBytes(theirs.value, value);
+  // An edit has succeeded if the key has its value and lease, as when Save is repeated after a lost response.
+  const isSame =
+    base !== null && theirs !== null && theirs.lease === lease && equalBytes(theirs.value, value);
   return isSame ? { isSaved: true, revision: theirs.revision } : { isSaved: false, theirs };
 }
 

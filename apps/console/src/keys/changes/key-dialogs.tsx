@@ -1,5 +1,5 @@
 /** Dialogs that create, copy, move and delete a key, and change its lease. */
-import { encodeUtf8, equalBytes, escapeBytes, hexId } from '@conclave/base';
+import { equalBytes, escapeBytes, hexId } from '@conclave/base';
 import { type Client, ClientError, type Entry } from '@conclave/sdk';
 import { LeaseService } from '@conclave/wire';
 import type { VNode } from 'preact';
@@ -13,7 +13,14 @@ import { useQuery } from '../../query.js';
 import { updateParams } from '../../route.js';
 import { notifySuccess } from '../action-notice.js';
 import { Code } from '../edit/code.js';
-import { detectLanguage, findSyntaxError } from '../edit/draft.js';
+import {
+  VERBATIM,
+  detectLanguage,
+  encodeText,
+  findSyntaxError,
+  formAfterCrlfPaste,
+} from '../edit/draft.js';
+import { LineEndChoice } from '../edit/line-end-choice.js';
 import type { FolderDialogProps } from './folder-dialogs.js';
 import { changeLease, copyKey, deleteKey, moveKey, saveKey } from './key-changes.js';
 
@@ -207,6 +214,7 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
   const [file, setFile] = useState<File | null>(null);
   const [selection, setSelection] = useState<LeaseSelection>({ type: 'none' });
   const text = useRef('');
+  const [form, setForm] = useState(VERBATIM);
   const [problem, setProblem] = useState<string | null>(null);
   const [, validate] = useDebounced(VALIDATION_DELAY_MS, (value: string) => {
     void validateValue(name, value).then(setProblem);
@@ -216,7 +224,7 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
     const key = paramToKey(name);
 
     const value =
-      file === null ? encodeUtf8(text.current) : new Uint8Array(await file.arrayBuffer());
+      file === null ? encodeText(text.current, form) : new Uint8Array(await file.arrayBuffer());
     const lease = await resolveLease(client, selection);
     const done = await saveKey(client, { key, value, base: null, lease });
     if (!done.isSaved) {
@@ -238,7 +246,14 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
       {file === null ? (
         <div class="new-value">
           Value
-          <Code text="" language="text" label="Value" onChange={typed} />
+          <Code
+            text={text.current}
+            language="text"
+            label="Value"
+            onChange={typed}
+            onCrlfPaste={() => setForm(formAfterCrlfPaste(form, ''))}
+          />
+          <LineEndChoice form={form} onChange={setForm} />
           {problem !== null && <p class="warn-text">{problem}</p>}
         </div>
       ) : (

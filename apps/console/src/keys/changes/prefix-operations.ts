@@ -130,12 +130,14 @@ export async function importKeys(
   const importer = new Importer(importStore(client), rules, limits, (key) => {
     if (examples.length < EXAMPLES_MAX) examples.push(key);
   });
-  for await (const entry of readImportFile(file.name, readChunks(file))) {
-    if (signal.aborted) break;
-    await importer.add(entry);
-    onProgress(entry.bytesRead / file.size);
-  }
-  await importer.flush();
+  await untilAborted(signal, async () => {
+    for await (const entry of readImportFile(file.name, readChunks(file))) {
+      if (signal.aborted) break;
+      await importer.add(entry);
+      onProgress(entry.bytesRead / file.size);
+    }
+    await importer.flush();
+  });
   return { ...importer.counts, examples };
 }
 
@@ -197,16 +199,27 @@ export async function deletePrefix(
     }
   };
   let from = range.key;
-  while (!signal.aborted) {
-    const rest = { key: from, end: range.end };
-    const { entries, more } = await client.kv.list(rest, { keysOnly: true, limit: KEYS_MAX });
-    await remove(entries);
-    onProgress({ ...done });
-    const last = entries.at(-1);
-    if (!more || last === undefined) break;
-    from = keyAfter(last.keyBytes);
-  }
+  await untilAborted(signal, async () => {
+    while (!signal.aborted) {
+      const rest = { key: from, end: range.end };
+      const { entries, more } = await client.kv.list(rest, { keysOnly: true, limit: KEYS_MAX });
+      await remove(entries);
+      onProgress({ ...done });
+      const last = entries.at(-1);
+      if (!more || last === undefined) break;
+      from = keyAfter(last.keyBytes);
+    }
+  });
   return done;
+}
+
+/** Requests fail once an action is canceled. Ignores that error, so that the caller can report its progress. */
+export async function untilAborted(signal: AbortSignal, work: () => Promise<void>): Promise<void> {
+  try {
+    await work();
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
 }
 
 function keyAfter(key: Uint8Array): Uint8Array {

@@ -22,6 +22,11 @@ export function Code(props: CodeProps): VNode {
       const element = host.current;
       if (isUnmounted || element === null) return;
       const root = element.shadowRoot ?? element.attachShadow({ mode: 'open' });
+      const changed = (next: string): void => {
+        newest.current.onChange?.(next);
+        // The editor handles typing itself, so an enclosing form would receive no event.
+        element.dispatchEvent(new Event('input', { bubbles: true }));
+      };
       editor.current = openEditor(root, {
         text: newest.current.text,
         language,
@@ -29,7 +34,8 @@ export function Code(props: CodeProps): VNode {
         wraps,
         hasFocus,
         ...(onSave === undefined ? {} : { onSave: () => newest.current.onSave?.() }),
-        onChange: onChange === undefined ? null : (next) => newest.current.onChange?.(next),
+        onChange: onChange === undefined ? null : changed,
+        onCrlfPaste: () => newest.current.onCrlfPaste?.(),
       });
     };
     open().catch(() => setMissing(true));

@@ -1,5 +1,11 @@
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
-import { toDraft, findSyntaxError, detectLanguage, draftToValue } from './draft.js';
+import {
+  toDraft,
+  findSyntaxError,
+  detectLanguage,
+  draftToValue,
+  formAfterCrlfPaste,
+} from './draft.js';
 
 function edited(text: string, change: (text: string) => string): string {
   const draft = toDraft(encodeUtf8(text));
@@ -31,6 +37,18 @@ test('saves single-line JSON on one line, unless it is no longer valid', () => {
     '{"a": [7], "b": 2}\n',
   );
   expect(edited('{"a":1}', () => '{"a":\n')).toBe('{"a":\n');
+});
+
+test.each([
+  ['', 'x\r\ny'],
+  ['one line', 'x\r\ny'],
+  ['a\r\nb', 'x\r\ny'],
+  ['a\nb', 'x\ny'],
+  ['{"a":1}', 'x\ny'],
+])('saves CRLF that is pasted over %j as %j', (stored, saved) => {
+  const { text, form } = toDraft(encodeUtf8(stored));
+  const value = draftToValue({ text: 'x\ny', form: formAfterCrlfPaste(form, text) });
+  expect(value).toEqual(encodeUtf8(saved));
 });
 
 test('edits binary values in hex', () => {

@@ -20,6 +20,8 @@ export interface DraftForm {
   /** Set if the stored value is single-line JSON. */
   readonly oneLine: OneLineForm | null;
   readonly lineEnd: '\n' | '\r\n';
+  /** The value or pasted text has CRLF, so the user can choose `lineEnd`. */
+  readonly offersCrlf: boolean;
   /** The line ending that follows single-line JSON. */
   readonly end: string;
 }
@@ -29,7 +31,13 @@ export interface Draft {
   readonly form: DraftForm;
 }
 
-const VERBATIM: DraftForm = { isHex: false, oneLine: null, lineEnd: '\n', end: '' };
+export const VERBATIM: DraftForm = {
+  isHex: false,
+  oneLine: null,
+  lineEnd: '\n',
+  offersCrlf: false,
+  end: '',
+};
 const LONE_RETURN = /\r(?!\n)/;
 const LONE_NEWLINE = /(?<!\r)\n/;
 
@@ -46,7 +54,19 @@ export function toDraft(value: Uint8Array): Draft {
   if (!text.includes('\r')) return { text, form: VERBATIM };
   // The editor normalizes line endings, so a value with mixed endings is edited in hex.
   if (LONE_RETURN.test(text) || LONE_NEWLINE.test(text)) return hexDraft(value);
-  return { text: text.replaceAll('\r\n', '\n'), form: { ...VERBATIM, lineEnd: '\r\n' } };
+  return {
+    text: text.replaceAll('\r\n', '\n'),
+    form: { ...VERBATIM, lineEnd: '\r\n', offersCrlf: true },
+  };
+}
+
+/**
+ * Returns the form after text with CRLF was pasted. A stored value with several lines keeps its own line
+ * endings, and any other value takes the pasted ones.
+ */
+export function formAfterCrlfPaste(form: DraftForm, storedText: string): DraftForm {
+  if (form.isHex || form.oneLine !== null || form.offersCrlf) return form;
+  return { ...form, lineEnd: storedText.includes('\n') ? '\n' : '\r\n', offersCrlf: true };
 }
 
 function hexDraft(value: Uint8Array): Draft {
@@ -66,7 +86,11 @@ export function draftToValue({ text, form }: Draft): Uint8Array | string {
     const line = oneLineJson(text, form.oneLine);
     if (line !== null) return encodeUtf8(line + form.end);
   }
-  return encodeUtf8(form.lineEnd === '\n' ? text : text.replaceAll('\n', form.lineEnd));
+  return encodeText(text, form);
+}
+
+export function encodeText(text: string, { lineEnd }: DraftForm): Uint8Array {
+  return encodeUtf8(lineEnd === '\n' ? text : text.replaceAll('\n', lineEnd));
 }
 
 /** Guesses the language of a new value from its key's extension or its first characters. */

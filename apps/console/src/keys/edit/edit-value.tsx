@@ -1,10 +1,12 @@
 /** Edits a key's value, and shows a conflict if another client changed it in the meantime. */
-import { equalBytes } from '@conclave/base';
+import { equalBytes, escapeBytes } from '@conclave/base';
 import { mergeEdits } from '@conclave/diff-export';
-import type { ClientError, Entry } from '@conclave/sdk';
+import type { Client, ClientError, Entry } from '@conclave/sdk';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { type ActionRunner, useAction } from '../../actions/use-action.js';
 import { useAuthor } from '../../authors/use-author.js';
+import { useRerender } from '../../components/hooks.js';
 import { Notice } from '../../components/layout.js';
 import { ErrorNotice } from '../../components/query-view.js';
 import { ValueDiff } from '../../components/value-diff.js';
@@ -14,7 +16,8 @@ import { requireClient } from '../../login-session.js';
 import { notifySuccess } from '../action-notice.js';
 import { isLeaseExpired, saveKey } from '../changes/key-changes.js';
 import { Code } from './code.js';
-import { draftToValue, findSyntaxError, textInForm } from './draft.js';
+import { draftToValue, findSyntaxError, formAfterCrlfPaste, textInForm } from './draft.js';
+import { LineEndChoice } from './line-end-choice.js';
 import { type OpenDraft, setDraft } from './open-drafts.js';
 
 interface EditValueProps {
@@ -24,11 +27,10 @@ interface EditValueProps {
 
 type SaveState =
   | { readonly type: 'none' }
-  | { readonly type: 'busy' }
   /** The draft cannot be saved as it is. Invalid JSON or YAML can be saved after confirmation. */
   | { readonly type: 'invalid'; readonly text: string; readonly mayBeSaved: boolean }
   /** Another client changed the key first. `theirs` is null if the key was deleted. */
-  | { readonly type: 'conflict'; readonly theirs: Entry | null; readonly mine: Uint8Array }
+  | { readonly type: 'conflict'; readonly theirs: Entry | null }
   | { readonly type: 'failure'; readonly error: ClientError };
 
 const LANGUAGE_NAMES = { json: 'JSON', yaml: 'YAML', text: 'text' } as const;
@@ -37,11 +39,17 @@ const LEASE_EXPIRED =
 
 export function EditValue({ name, draft }: EditValueProps): VNode {
   const [saveState, setSaveState] = useState<SaveState>({ type: 'none' });
-  const isBlocked = saveState.type === 'busy' || saveState.type === 'conflict';
+  const action = useAction(`Save ${escapeBytes(name)}`);
+  const rerender = useRerender();
+  const isBlocked = action.isBusy || saveState.type === 'conflict';
   const save = async (skipsValidation: boolean): Promise<void> => {
     if (isBlocked) return;
-    setSaveState({ type: 'busy' });
-    setSaveState(await saveDraft(name, draft, skipsValidation));
+    setSaveState({ type: 'none' });
+    setSaveState(await saveDraft(name, draft, skipsValidation, action));
+  };
+  const edit = (changes: Partial<Pick<OpenDraft, 'text' | 'form'>>): void => {
+    Object.assign(draft, changes);
+    rerender();
   };
   const saveAnyway = <button onClick={() => void save(true)}>Save anyway</button>;
   const { form, language } = draft;
@@ -62,7 +70,6 @@ export function EditValue({ name, draft }: EditValueProps): VNode {
           name={name}
           draft={draft}
           theirs={saveState.theirs}
-          mine={saveState.mine}
           onResolved={() => setSaveState({ type: 'none' })}
         />
       )}
@@ -74,9 +81,11 @@ export function EditValue({ name, draft }: EditValueProps): VNode {
         language={language}
         label="New value"
         hasFocus
-        onChange={(text) => (draft.text = text)}
+        onChange={(text) => edit({ text })}
+        onCrlfPaste={() => edit({ form: formAfterCrlfPaste(form, draft.baseText) })}
         onSave={() => void save(false)}
       />
+      <LineEndChoice form={form} onChange={(next) => edit({ form: next })} />
       <div class="actions">
         <button
           type="button"
@@ -85,9 +94,12 @@ export function EditValue({ name, draft }: EditValueProps): VNode {
           title="Ctrl+S"
           onClick={() => void save(false)}
         >
-          {saveState.type === 'busy' ? 'Saving…' : 'Save'}
+          {action.isBusy ? 'Saving…' : 'Save'}
         </button>
-        <button type="button" onClick={() => setDraft(name, null)}>
+        <button
+          type="button"
+          onClick={() => (action.isBusy ? action.cancel(true) : setDraft(name, null))}
+        >
           Cancel
         </button>
         {form.oneLine !== null && (
@@ -98,13 +110,23 @@ export function EditValue({ name, draft }: EditValueProps): VNode {
   );
 }
 
-/** Returns the resulting state, which is `none` on success. */
+class EditConflict extends Error {
+  readonly theirs: Entry | null;
+
+  constructor(theirs: Entry | null) {
+    super('another client changed the key first');
+    this.theirs = theirs;
+  }
+}
+
+/** Returns the resulting state, which is `none` on success. A cancellation keeps the draft. */
 async function saveDraft(
   name: Uint8Array,
   draft: OpenDraft,
   skipsValidation: boolean,
+  action: ActionRunner,
 ): Promise<SaveState> {
-  const { base, lease, text, language } = draft;
+  const { base, lease, text, form, language } = draft;
   const value = draftToValue(draft);
   if (typeof value === 'string') return { type: 'invalid', text: value, mayBeSaved: false };
   const problem = skipsValidation ? null : await findSyntaxError(text, language);
@@ -117,19 +139,22 @@ async function saveDraft(
     notifySuccess('No changes to save');
     return { type: 'none' };
   }
-  try {
-    const client = requireClient();
+  const write = async (client: Client): Promise<void> => {
     const done = await saveKey(client, { key: name, value, base, lease });
-    if (!done.isSaved) return { type: 'conflict', theirs: done.theirs, mine: value };
-    if (draft.text === text) setDraft(name, null);
+    if (!done.isSaved) throw new EditConflict(done.theirs);
+    if (draft.text === text && draft.form === form) setDraft(name, null);
     else {
       // Keep the text that was typed while the request was in flight.
-      const stored = await client.kv.get(name, { revision: done.revision });
+      const stored = await requireClient().kv.get(name, { revision: done.revision });
       setDraft(name, { ...draft, base: stored, baseText: text });
     }
     notifySuccess(`Saved at revision ${countText(done.revision)}`);
+  };
+  try {
+    await action.run(write);
     return { type: 'none' };
   } catch (error) {
+    if (error instanceof EditConflict) return { type: 'conflict', theirs: error.theirs };
     if (isLeaseExpired(error)) return { type: 'invalid', text: LEASE_EXPIRED, mayBeSaved: false };
     return { type: 'failure', error: toClientError(error) };
   }
@@ -142,11 +167,11 @@ interface ConflictProps {
   readonly draft: OpenDraft;
   /** Null if the other client deleted the key. */
   readonly theirs: Entry | null;
-  readonly mine: Uint8Array;
   readonly onResolved: () => void;
 }
 
-export function Conflict({ name, draft, theirs, mine, onResolved }: ConflictProps): VNode {
+export function Conflict({ name, draft, theirs, onResolved }: ConflictProps): VNode {
+  const mine = draftToValue(draft);
   const { base, baseText, form } = draft;
   const theirText = theirs === null ? null : textInForm(theirs.value, form);
   const merged =
@@ -171,7 +196,11 @@ export function Conflict({ name, draft, theirs, mine, onResolved }: ConflictProp
         </div>
         <div>
           <h4>Your changes</h4>
-          <ValueDiff before={base?.value ?? null} after={mine} />
+          {typeof mine === 'string' ? (
+            <p class="fault">{mine}</p>
+          ) : (
+            <ValueDiff before={base?.value ?? null} after={mine} />
+          )}
         </div>
       </div>
       <div class="actions">

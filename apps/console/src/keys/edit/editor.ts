@@ -41,6 +41,8 @@ export interface EditorOptions {
   readonly hasFocus?: boolean;
   /** Called on Ctrl+S, or Cmd+S on macOS. */
   readonly onSave?: () => void;
+  /** Called before text with CRLF is pasted or dropped. The editor converts it to LF. */
+  readonly onCrlfPaste?: () => void;
 }
 
 export interface Editor {
@@ -76,6 +78,10 @@ function buildExtensions(options: EditorOptions): Extension[] {
   return [
     EditorView.contentAttributes.of({ 'aria-label': label, spellcheck: 'false' }),
     highlightSpecialChars({ render: renderSpecialChar }),
+    EditorView.clipboardInputFilter.of((pasted) => {
+      if (pasted.includes('\r\n')) options.onCrlfPaste?.();
+      return pasted;
+    }),
     search({ top: true }),
     highlightSelectionMatches(),
     THEME,

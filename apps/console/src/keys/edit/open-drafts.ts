@@ -11,11 +11,12 @@ export interface OpenDraft {
   readonly base: Entry | null;
   /** The lease that the key had when it last existed. Saving a deleted key attaches it again. */
   readonly lease: bigint;
-  readonly form: DraftForm;
+  /** Mutated like `text`, so that both are current while a save is in flight. */
+  form: DraftForm;
   readonly language: Language;
   /** The text of `base`, in the same form. */
   readonly baseText: string;
-  /** Mutated on each keystroke, because nothing else needs to render again. */
+  /** Mutated on each keystroke, because only the editor needs to render again. */
   text: string;
 }
 

@@ -7,7 +7,7 @@ import { paramToKey } from '../../key-param.js';
 import { restartOnLeaderLoss } from '../../leader.js';
 import { toClientError } from '../../query.js';
 import { route, routeRevision } from '../../route.js';
-import { useClientEffect } from '../../login-session.js';
+import { permissionsVersion, useClientEffect } from '../../login-session.js';
 import { completedActions } from '../action-notice.js';
 import { LongScroll } from './long-scroll.js';
 import { RecentRevisions, TreeFollower } from './tree-follower.js';
@@ -70,7 +70,7 @@ export function useTree(moved: (rows: number) => void): {
       void next.run();
       signal.addEventListener('abort', () => next.end());
     },
-    [at, find, revision],
+    [at, find, revision, permissionsVersion.value],
   );
   const { value: done } = completedActions;
   useEffect(() => shown.follower?.refreshNow(), [done]);

@@ -22,7 +22,7 @@ import { keyToParam, paramToKey } from '../../key-param.js';
 import { lacksLeader } from '../../leader.js';
 import { useQuery } from '../../query.js';
 import { route, routeHref, routeRevision, updateParams } from '../../route.js';
-import { useClientEffect } from '../../login-session.js';
+import { permissionsVersion, useClientEffect } from '../../login-session.js';
 import { ChangeLease, CopyOrMoveKey, DeleteKey } from '../changes/key-dialogs.js';
 import { EditValue } from '../edit/edit-value.js';
 import { beginDraft, drafts } from '../edit/open-drafts.js';
@@ -131,7 +131,7 @@ function useKeyWatch(key: Uint8Array, isLatest: boolean, refresh: () => void): v
       // The query for the value reports errors, such as a denied permission.
       follow().catch(() => undefined);
     },
-    [key, isLatest],
+    [key, isLatest, permissionsVersion.value],
   );
 }
 

@@ -94,6 +94,8 @@ export interface CallHandler {
 
 /** The client side of a call. */
 export interface ClientCall {
+  /** True while the call waits for its connection, so that `cancel` ends it without sending it. */
+  readonly isHeld?: boolean;
   send(message: Uint8Array): boolean;
   halfClose(): void;
   cancel(): void;
