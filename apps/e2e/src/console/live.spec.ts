@@ -1,6 +1,7 @@
 /** The console's Live page: changes, locks and leases. */
 import { Client, prefix, put } from '@conclave/sdk';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { PYTHON_WITH_CLIENT } from '../testing/client-tools.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { TestProcess, startApp, until } from '../testing/process.js';
@@ -195,6 +196,19 @@ withBrowser(
     for (const url of [inner, outer, data]) await fetch(url, { method: 'DELETE' });
   },
 );
+
+withBrowser('a lock of the Python client shows its holder and its waiter', async () => {
+  const program = `import conclave, signal
+with conclave.Client(endpoints="${gatewayUrl()}").lock("python/job"): signal.pause()`;
+  const [command, ...args] = PYTHON_WITH_CLIENT;
+  const workers = [1, 2].map(() => new TestProcess(command, [...args, '-c', program]));
+  processes.push(...workers);
+  const page = await ConsolePage.open(gatewayUrl(), 'live?view=locks&find=python');
+  await page.waitForText(/python\/job\s+1 waiting\s+holding[^]*waiting/);
+  await page.close();
+  for (const worker of workers) await worker.stop();
+  await client.kv.delete(prefix('python/'));
+});
 
 withBrowser('a lock shows its holder and waiters, and passes on when the holder dies', async () => {
   const endpoint = memberUrl().replace('http://', '');

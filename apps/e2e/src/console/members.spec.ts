@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { ConsolePage } from '../testing/console/console-page.js';
-import { TestProcess, bundle, runApp, until } from '../testing/process.js';
+import { runInShell } from '../testing/console/shell.js';
+import { type TestProcess, runApp, until } from '../testing/process.js';
 
 const withBrowser = testWithPrograms('chromium');
 
@@ -31,21 +32,8 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-/** Runs a command verbatim in a shell, with the Conclave programs on PATH. */
 function typed(command: string, folder = cluster.directory): TestProcess {
-  const bin = join(cluster.directory, 'bin');
-  fs.mkdirSync(bin, { recursive: true });
-  for (const [name, app] of [
-    ['conclave-node', 'node'],
-    ['conclavectl', 'cli'],
-  ] as const) {
-    const program = `#!/bin/sh
-exec '${process.execPath}' '${bundle(app)}' "$@"
-`;
-    fs.writeFileSync(join(bin, name), program, { mode: 0o755 });
-  }
-  const env = { PATH: `${bin}:${process.env['PATH']}` };
-  const run = new TestProcess('sh', ['-c', `cd '${folder}' && exec ${command}`], env);
+  const run = runInShell(command, folder);
   started.push(run);
   return run;
 }

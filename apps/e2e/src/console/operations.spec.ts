@@ -36,7 +36,7 @@ withBrowser('a quota is created, edited and removed, and a prefix has one size',
   const page = await ConsolePage.open(url);
   await page.click('Add quota');
   await page.fill('Prefix', 'app/');
-  await page.fill('Size limit …', '4 MB');
+  await page.fill('Size limit …', '4 M');
   await page.click('Save quota');
   await page.waitForText('The size limit must be a size such as');
   expect(await page.violations()).toEqual([]);
@@ -62,7 +62,6 @@ withBrowser('a quota is created, edited and removed, and a prefix has one size',
 
   await page.click('Add quota');
   await page.fill('Prefix', 'app/');
-  await page.click('Save quota');
   await page.waitForText('already has a quota');
   await page.click('Cancel');
   await page.click('Remove the quota of app/');
@@ -100,7 +99,7 @@ const PAGES = [
   ['live?view=locks', 'worker-1'],
   ['live?view=leases', 'jobs/nightly'],
   ['members', /m2 down/],
-  ['backups', 'Scheduled backups are not configured'],
+  ['backups', 'The backups on m2 are unknown'],
   ['access', 'deployers'],
   ['slow', 'No data from some members'],
 ] as const;
@@ -110,11 +109,19 @@ withBrowser(
   async () => {
     const opened = await ConsolePage.open(url, 'live');
     await opened.waitForText('Watching');
+    const overview = await ConsolePage.open(url);
+    await overview.waitForText('Healthy');
+    await overview.browser.evaluate(`new MutationObserver(() => {
+      globalThis.contradicts ||= /No leader: showing[^]*Healthy/.test(document.body.textContent);
+    }).observe(document.body, { subtree: true, childList: true, characterData: true })`);
     const stopped = cluster.members.slice(1);
     for (const member of stopped) await member.process.stop();
     // This request is sent before the member notices the loss.
     await opened.goTo('access');
     await opened.waitForText(/No leader: showing the last known state[^]*deployers/);
+    await overview.waitForText(/No leader: showing[^]*Critical/);
+    expect(await overview.browser.evaluate('contradicts')).toBe(false);
+    await overview.close();
     const fresh = await ConsolePage.open(cluster.gateways[0]?.clientUrl ?? '', 'keys');
     for (const page of [opened, fresh]) {
       for (const [at, text] of PAGES) {

@@ -54,6 +54,17 @@ withBrowser('rolls back a prefix, except for a key that changes after the previe
     await page.click('Roll back 1 key');
     await page.waitForText('Rolled back: 1 key restored, 0 deleted');
     expect((await kv.get('app/raced'))?.text()).toBe('<good>');
+
+    await kv.put('app/changed', 'bad again');
+    await system.compact();
+    await page.goTo('history?key=app/changed');
+    await page.waitForText('The previous value has been compacted');
+    await page.click('Read the backup');
+    await page.waitForText(/Written at revision \d+:\s+\+<good>/);
+    await page.click('Restore this value');
+    await page.click('Restore');
+    await page.waitForNoDialog();
+    expect((await kv.get('app/changed'))?.text()).toBe('<good>');
     await page.goTo('overview');
     await page.waitForText(/Continuous backup\s+running/);
   } finally {

@@ -26,6 +26,7 @@ withBrowser(
     await page.click('Add user');
     await page.fill('Username', 'ann');
     await page.fill('Password', 'secret');
+    await page.fill('Confirm password', 'secret');
     await page.browser.evaluate(`{
     const role = document.querySelector('dialog label:last-of-type select');
     role.value = 'app';
@@ -73,6 +74,10 @@ withBrowser(
 
     await page.click('Change password');
     await page.fill('New password', 'new');
+    await page.fill('Confirm password', 'now');
+    await page.waitForText('The passwords do not match');
+    expect(await page.isEnabled('Change')).toBe(false);
+    await page.fill('Confirm password', 'new');
     await page.click('Change');
     const get = ['--user', 'root:new', 'get', 'app/x'];
     await until('the new password holds', async () => (await cluster.etcdctl(get)).code === 0);

@@ -30,18 +30,6 @@ function open(at: string): Promise<ConsolePage> {
   return ConsolePage.open(cluster.members[0]?.clientUrl ?? '', at);
 }
 
-/** Replaces the content of the editor. */
-async function typeValue(page: ConsolePage, text: string): Promise<void> {
-  const focused = `document.activeElement?.shadowRoot?.activeElement?.className ?? ''`;
-  await until('the editor has the focus', async () =>
-    (await page.browser.evaluate<string>(focused)).includes('cm-content'),
-  );
-  const event = { type: 'keyDown', key: 'a', modifiers: 2, commands: ['selectAll'] };
-  await page.browser.command('Input.dispatchKeyEvent', event);
-  await page.browser.type(text);
-  await page.waitForValue(text.split('\n')[0] ?? '');
-}
-
 /** Selects a file in the visible file input. */
 async function giveFile(
   page: ConsolePage,
@@ -87,7 +75,7 @@ withBrowser('a conflicting edit shows the other change, and both can be merged',
   await page.waitForValue('colour: red');
   await page.saveScreenshots('value-yaml');
   await page.click('Edit');
-  await typeValue(page, 'colour: blue\nport: 80\nhost: a.example\nsize: 1\n');
+  await page.typeValue('colour: blue\nport: 80\nhost: a.example\nsize: 1\n');
   await client.kv.put('app/config', 'colour: red\nport: 80\nhost: a.example\nsize: 2\n');
   await page.click('Save');
   await page.waitForText('Another client modified this key while you were editing it');
@@ -111,7 +99,7 @@ withBrowser('"Keep my version" of a deleted key keeps its lease, or saves nothin
   const keepMine = async (old: string, text: string, remove: () => Promise<unknown>) => {
     await page.waitForValue(old);
     await page.click('Edit');
-    await typeValue(page, text);
+    await page.typeValue(text);
     await remove();
     await page.click('Save');
     await page.click('Keep my version');
@@ -159,7 +147,7 @@ withBrowser('invalid JSON is flagged, and saved only after confirmation', async 
   await page.waitForValue('  "a": 1,');
   await page.saveScreenshots('value-json');
   await page.click('Edit');
-  await typeValue(page, '{"a": 2');
+  await page.typeValue('{"a": 2');
   await page.click('Save');
   await page.waitForText('Invalid JSON');
   expect(await textOf('app/json')).toContain('"a":1');
@@ -383,7 +371,7 @@ withBrowser(
     await ann.kv.put('team/plan', 'second');
     await page.waitForValue('second');
     await page.click('Edit');
-    await typeValue(page, 'mine');
+    await page.typeValue('mine');
     await ann.auth.grantPermission('team', 'read', prefix('team/'));
     await page.click('Save');
     await page.waitForText('User bob does not have the required role');

@@ -24,6 +24,10 @@ const FIND_BY_NAME = String.raw`(name) => {
   return seen.find((one) => words(one).some(isNamed));
 }`;
 
+/** Runs in the page. The editable element of the editor, if there is one. */
+const EDITOR = `[...document.querySelectorAll('.code')]
+  .map((one) => one.shadowRoot?.querySelector('[contenteditable=true]')).findLast(Boolean)`;
+
 /** After a slow response, a page can wait ten times as long before it polls again. */
 const WAIT_MS = 60_000;
 
@@ -37,6 +41,7 @@ export interface Violation {
 export class ConsolePage {
   readonly browser: Browser;
   readonly #url: string;
+  #pointer = { x: 0, y: 0 };
 
   private constructor(browser: Browser, url: string) {
     this.browser = browser;
@@ -120,6 +125,76 @@ export class ConsolePage {
   /** Waits until the named control is enabled, and clicks it. */
   async click(name: string): Promise<void> {
     await this.#withControl(name, 'one.click();');
+  }
+
+  isEnabled(name: string): Promise<boolean> {
+    return this.browser.evaluate(`(${FIND_BY_NAME})(${JSON.stringify(name)})?.disabled === false`);
+  }
+
+  waitForNoDialog(): Promise<void> {
+    return this.#until('no dialog is open', () =>
+      this.browser.evaluate(`!document.querySelector('dialog[open]')`),
+    );
+  }
+
+  /** Scrolls to the named control, and moves the mouse to it. */
+  async pointAt(name: string): Promise<void> {
+    await this.#withControl(
+      name,
+      `one.scrollIntoView({ block: 'center' });
+      const { left, top, width, height } = one.getBoundingClientRect();
+      globalThis.pointer = { x: left + width / 2, y: top + height / 2 };`,
+    );
+    this.#pointer = await this.browser.evaluate('pointer');
+  }
+
+  /** Double-clicks with the mouse. `between` stands for what a fast page does between the clicks. */
+  async doubleClick(name: string, between = (): Promise<void> => Promise.resolve()): Promise<void> {
+    await this.pointAt(name);
+    for (const clickCount of [1, 2]) {
+      for (const type of ['mousePressed', 'mouseReleased']) {
+        const event = { type, button: 'left', clickCount, ...this.#pointer };
+        await this.browser.command('Input.dispatchMouseEvent', event);
+      }
+      if (clickCount === 1) await between();
+    }
+  }
+
+  #focusEditor(): Promise<void> {
+    return this.#until('the editor has the focus', () =>
+      this.browser.evaluate(`((one) => (one?.focus(), !!one))(${EDITOR})`),
+    );
+  }
+
+  /** Replaces the content of the editor. */
+  async typeValue(text: string): Promise<void> {
+    await this.#focusEditor();
+    const event = { type: 'keyDown', key: 'a', modifiers: 2, commands: ['selectAll'] };
+    await this.browser.command('Input.dispatchKeyEvent', event);
+    await this.browser.type(text);
+    await this.waitForValue(text.split('\n')[0] ?? '');
+  }
+
+  /** Pastes at the editor's cursor. */
+  async pasteValue(text: string): Promise<void> {
+    await this.#focusEditor();
+    await this.browser.evaluate(`{
+      const clipboardData = new DataTransfer();
+      clipboardData.setData('text/plain', ${JSON.stringify(text)});
+      ${EDITOR}.dispatchEvent(new ClipboardEvent('paste', { clipboardData, cancelable: true }));
+    }`);
+  }
+
+  /** Waits for a command that contains `part`, and returns it. */
+  async command(part: string): Promise<string> {
+    const find = `[...document.querySelectorAll('.command pre, code')]
+      .map((one) => one.textContent).find((text) => text.includes(${JSON.stringify(part)})) ?? ''`;
+    let found = '';
+    await this.#until(`there is a command with ${part}`, async () => {
+      found = await this.browser.evaluate(find);
+      return found !== '';
+    });
+    return found;
   }
 
   /** Replaces the content of the named field. */
