@@ -76,11 +76,15 @@ describe('the page of the discovery service', () => {
       await until('it follows again', async () => (await text('trouble')) === '');
       await http('PUT', `${base}/some-cluster/2?prevExist=false`, 'value=n2=http://127.0.0.1:2');
       await shows('state', 'Complete: 2 of 2');
-      await http('PUT', `${base}/twins/_config/size`, 'value=2');
+      await http('PUT', `${base}/twin-members/_config/size`, 'value=2');
       for (const id of [1, 2]) {
-        await http('PUT', `${base}/twins/${id}?prevExist=false`, `value=n=http://127.0.0.1:${id}`);
+        await http(
+          'PUT',
+          `${base}/twin-members/${id}?prevExist=false`,
+          `value=n=http://127.0.0.1:${id}`,
+        );
       }
-      await browser.goTo(`${base}/ui/twins`);
+      await browser.goTo(`${base}/ui/twin-members`);
       await shows('app', 'The cluster cannot start: more than one member has the name n');
       expect(await text('state')).not.toContain('Complete');
       await browser.goTo(`${base}/ui/nobody-made-this`);
