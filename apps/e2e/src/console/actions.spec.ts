@@ -142,6 +142,7 @@ withBrowser('nothing is sent after Cancel while the cluster is unreachable', asy
     await outbox.release();
   };
   const txns = await outbox.count('KV/Txn');
+  await page.goTo('members');
   await addMember('m2');
   await cancelDuringOutage('Add');
   const member = await client.cluster.add([(await cluster.reserve('m3')).peerUrl], {
