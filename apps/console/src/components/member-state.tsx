@@ -82,7 +82,6 @@ export function useEvidence(snapshot: ClusterSnapshot, hasPollFailed: boolean): 
     }, CHECK_MS);
     return () => clearInterval(timer);
   }, [snapshot]);
-  const predatesLeaderLoss = lacksLeader.value && !snapshot.cluster.readFault;
-  const hasFailed = hasPollFailed || isDisconnected.value || predatesLeaderLoss;
-  return restartEvidence(snapshot, hasFailed, Date.now());
+  const hasFailed = hasPollFailed || isDisconnected.value;
+  return restartEvidence(snapshot, hasFailed, Date.now(), lacksLeader.value);
 }

@@ -92,6 +92,13 @@ test('evidence expires with the age of the poll, or as soon as a later request f
   expect(restartEvidence(failing, false, NOW_MS).isServing).toBe(false);
 });
 
+test('a poll from before the loss of the leader is not fresh, but one that shows the loss is', () => {
+  const before = snapshotWith(reportOf(1n), reportOf(2n), reportOf(3n));
+  const after = { ...before, cluster: { ...before.cluster, readFault: 'no leader' } };
+  expect(restartEvidence(before, false, NOW_MS, true).isFresh).toBe(false);
+  expect(restartEvidence(after, false, NOW_MS, true).isFresh).toBe(true);
+});
+
 test('the headline is healthy only if the facts are fresh and writes are accepted', () => {
   const titleOf = (errors: string[], isFresh: boolean): string => {
     const errorDetails = errors.map((_, index) => ({

@@ -99,9 +99,11 @@ export function restartEvidence(
   { startedMs, cluster }: ClusterSnapshot,
   hasFailed: boolean,
   nowMs: number,
+  lacksLeader = false,
 ): RestartEvidence {
+  const predatesLeaderLoss = lacksLeader && !cluster.readFault;
   return {
-    isFresh: !hasFailed && Math.abs(nowMs - startedMs) <= FRESH_MS,
+    isFresh: !hasFailed && !predatesLeaderLoss && Math.abs(nowMs - startedMs) <= FRESH_MS,
     isServing: !cluster.readFault && !cluster.writeFault,
   };
 }

@@ -17,7 +17,7 @@ import {
   commitOf,
   releaseText,
 } from '@conclave/diagnostics';
-import type { ReportResponse } from '@conclave/wire';
+import type { QuotaListResponse, ReportResponse } from '@conclave/wire';
 import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { Card, Facts, Notice, Page } from '../components/layout.js';
@@ -42,7 +42,7 @@ import {
 import { continuousBackupText } from '../backups/continuous-backup.js';
 import { fetchBackups } from '../backups/requests.js';
 import { GatewaysCard } from '../members/activity-cards.js';
-import { useQuery } from '../query.js';
+import { type QueryState, useQuery } from '../query.js';
 import { routeHref } from '../route.js';
 import {
   type ClusterSnapshot,
@@ -91,8 +91,15 @@ interface OverviewProps {
   readonly refresh: () => void;
 }
 
-function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
-  const evidence = useEvidence(snapshot, hasPollFailed);
+interface OverviewFacts {
+  readonly facts: ClusterFacts;
+  readonly usage: QueryState<KeyspaceUsage>;
+  readonly quotas: QueryState<QuotaListResponse | null>;
+  readonly backupText: string;
+}
+
+/** Adds the facts that are polled less often than the snapshot. */
+function useFacts(snapshot: ClusterSnapshot): OverviewFacts {
   const scanMember = chooseScanMember(snapshot);
   const usage = useQuery(
     (client, signal) => fetchKeyspaceUsage(client, signal, scanMember),
@@ -107,8 +114,6 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
     SLOW_POLL_MS,
   );
   const backup = listings && lastUsableBackup(listings);
-  /** The dialog is not inside its button's finding or card, which disappears while it frees space. */
-  const [remedy, setRemedy] = useState<SpaceRemedy | null>(null);
   const quotas = useQuery(
     async (client, signal) => (snapshot.isAdmin ? fetchQuotas(client, signal) : null),
     [snapshot.isAdmin],
@@ -124,6 +129,14 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
     backup: backup && { atMs: backup.timeMs, bytes: backup.bytes },
     areBackupsListed: listings !== null,
   };
+  return { facts, usage, quotas, backupText: lastBackupText(facts, listings, snapshot.isAdmin) };
+}
+
+function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
+  const evidence = useEvidence(snapshot, hasPollFailed);
+  const { facts, usage, quotas, backupText } = useFacts(snapshot);
+  /** The dialog is not inside its button's finding or card, which disappears while it frees space. */
+  const [remedy, setRemedy] = useState<SpaceRemedy | null>(null);
   const findings = diagnoseCluster(facts);
   const isBlocked = changeBlocker(findings) !== null;
   const mayCompact = snapshot.isAdmin && !isBlocked && !hasCorruption(findings);
@@ -144,7 +157,10 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
       </ul>
       <LoadCard members={facts.members} />
       <div class="halves">
-        <GatewaysCard members={members} isAdmin={snapshot.isAdmin} />
+        <GatewaysCard
+          members={facts.members.map(({ member }) => member)}
+          isAdmin={snapshot.isAdmin}
+        />
         <DiscoveryCard members={facts.members} />
       </div>
       {quotas.value !== null && <PrefixQuotasCard of={quotas.value} refresh={quotas.refresh} />}
@@ -158,7 +174,7 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
           facts={facts}
           reports={snapshot.reports}
           usage={usage.value}
-          backupText={lastBackupText(facts, listings, snapshot.isAdmin)}
+          backupText={backupText}
         />
       </div>
       {remedy !== null && (

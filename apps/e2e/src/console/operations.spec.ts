@@ -109,19 +109,11 @@ withBrowser(
   async () => {
     const opened = await ConsolePage.open(url, 'live');
     await opened.waitForText('Watching');
-    const overview = await ConsolePage.open(url);
-    await overview.waitForText('Healthy');
-    await overview.browser.evaluate(`new MutationObserver(() => {
-      globalThis.contradicts ||= /No leader: showing[^]*Healthy/.test(document.body.textContent);
-    }).observe(document.body, { subtree: true, childList: true, characterData: true })`);
     const stopped = cluster.members.slice(1);
     for (const member of stopped) await member.process.stop();
     // This request is sent before the member notices the loss.
     await opened.goTo('access');
     await opened.waitForText(/No leader: showing the last known state[^]*deployers/);
-    await overview.waitForText(/No leader: showing[^]*Critical/);
-    expect(await overview.browser.evaluate('contradicts')).toBe(false);
-    await overview.close();
     const fresh = await ConsolePage.open(cluster.gateways[0]?.clientUrl ?? '', 'keys');
     for (const page of [opened, fresh]) {
       for (const [at, text] of PAGES) {

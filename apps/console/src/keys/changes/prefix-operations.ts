@@ -213,7 +213,7 @@ export async function deletePrefix(
   return done;
 }
 
-/** Requests fail once an action is canceled. Ignores that error, so that the caller can report its progress. */
+/** Requests fail once an action is canceled. Ignores that, so that the caller can report its progress. */
 export async function untilAborted(signal: AbortSignal, work: () => Promise<void>): Promise<void> {
   try {
     await work();

@@ -51,19 +51,10 @@ export function EditValue({ name, draft }: EditValueProps): VNode {
     Object.assign(draft, changes);
     rerender();
   };
-  const saveAnyway = <button onClick={() => void save(true)}>Save anyway</button>;
   const { form, language } = draft;
   return (
     <div class="stack editing">
-      {saveState.type === 'invalid' && (
-        <Notice
-          tone="warn"
-          title="Value not saved"
-          action={saveState.mayBeSaved ? saveAnyway : undefined}
-        >
-          {saveState.text}
-        </Notice>
-      )}
+      {saveState.type === 'invalid' && <NotSaved {...saveState} onSave={() => void save(true)} />}
       {saveState.type === 'failure' && <ErrorNotice error={saveState.error} />}
       {saveState.type === 'conflict' && (
         <Conflict
@@ -107,6 +98,17 @@ export function EditValue({ name, draft }: EditValueProps): VNode {
         )}
       </div>
     </div>
+  );
+}
+
+type NotSavedProps = Extract<SaveState, { type: 'invalid' }> & { readonly onSave: () => void };
+
+function NotSaved({ text, mayBeSaved, onSave }: NotSavedProps): VNode {
+  const saveAnyway = mayBeSaved ? <button onClick={onSave}>Save anyway</button> : undefined;
+  return (
+    <Notice tone="warn" title="Value not saved" action={saveAnyway}>
+      {text}
+    </Notice>
   );
 }
 
