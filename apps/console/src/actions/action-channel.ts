@@ -27,6 +27,8 @@ interface Attempt {
 
 export class ActionChannel implements ClosableChannel {
   effect: WriteEffect = 'none';
+  /** A write has been sent and has ended, with any result. */
+  hasWritten = false;
   readonly #connection: Channel;
   readonly #attempts = new Set<Attempt>();
   #isStopped = false;
@@ -81,6 +83,7 @@ export class ActionChannel implements ClosableChannel {
 
   #record(code: StatusCode, origin: EndOrigin, isRetry: boolean): void {
     if (origin === 'unsent') return;
+    this.hasWritten = true;
     if (code === Status.UNAVAILABLE || code === Status.DEADLINE_EXCEEDED) this.effect = 'unknown';
     else if (code === Status.OK && (isRetry || this.effect === 'none')) this.effect = 'applied';
   }

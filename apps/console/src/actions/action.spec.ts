@@ -1,5 +1,6 @@
 import { type Channel, type ClientCallEvents, NO_CALL, Status } from '@conclave/base';
 import { ClusterService, KvService } from '@conclave/wire';
+import { untilAborted } from '../keys/changes/prefix-operations.js';
 import { Action, type ActionTask } from './action.js';
 
 const READ = ClusterService.memberList.path;
@@ -37,6 +38,15 @@ const writeTwice: ActionTask = async (client, signal) => {
   await write(client, signal);
 };
 
+/** Stops as the operations on a prefix do. */
+const writeInBatches: ActionTask = async (client, signal) => {
+  const { interruption } = await untilAborted(signal, async () => {
+    await write(client, signal);
+    signal.throwIfAborted();
+  });
+  if (interruption) throw interruption.error;
+};
+
 function start(task: ActionTask): { action: Action; link: Connection; result: Promise<unknown> } {
   const link = new Connection();
   const action = new Action(link, null);
@@ -66,6 +76,20 @@ test('reports that nothing was sent if the cluster does not respond', async () =
   expect(await result).toMatchObject({ code: 'timeout', origin: 'unsent', outcomeUnknown: false });
 });
 
+test.each([write, () => Promise.reject(new Error('invalid'))])(
+  'a task that is still preparing sends nothing after the cancellation',
+  async (next: ActionTask) => {
+    let proceed!: () => void;
+    const prepared = new Promise<void>((resolve) => (proceed = resolve));
+    const { action, link } = start((client, signal) => prepared.then(() => next(client, signal)));
+    await link.end(Status.OK, '');
+    const outcome = action.cancel();
+    proceed();
+    expect(await outcome).toEqual({ type: 'unsent' });
+    expect(link.paths).toEqual([READ]);
+  },
+);
+
 test('withdraws a write that is waiting for a connection', async () => {
   const { action, link } = start(write);
   link.isConnecting = true;
@@ -89,6 +113,8 @@ test.each([
 test.each([
   ['applied', write, Status.OK],
   ['incomplete', writeTwice, Status.OK],
+  ['incomplete', writeInBatches, Status.OK],
+  ['rejected', writeInBatches, Status.PERMISSION_DENIED],
   ['rejected', write, Status.PERMISSION_DENIED],
   ['unknown', write, Status.UNAVAILABLE],
 ] as const)('awaits a write that was sent, and reports it as %s', async (type, task, status) => {

@@ -55,10 +55,12 @@ export class Action {
       () => null,
       (error: unknown) => ({ error }),
     );
-    const { effect } = this.#channel;
+    const { effect, hasWritten } = this.#channel;
+    if (!hasWritten) return { type: 'unsent' };
     if (effect === 'unknown') return { type: 'unknown' };
     if (failure === null) return { type: effect === 'applied' ? 'applied' : 'unsent' };
-    if (!isTransient(failure.error, ['cancelled', 'closed']))
+    const isAborted = failure.error instanceof DOMException && failure.error.name === 'AbortError';
+    if (!isAborted && !isTransient(failure.error, ['cancelled', 'closed']))
       return { type: 'rejected', ...failure };
     return { type: effect === 'applied' ? 'incomplete' : 'unsent' };
   }

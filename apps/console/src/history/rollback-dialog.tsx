@@ -127,9 +127,11 @@ export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialog
     if (preview === null) return;
 
     setDone(0);
-    const result = await rollBack(client, preview, setDone, signal);
+    const { interruption, ...result } = await rollBack(client, preview, setDone, signal);
     const restoresLeased = preview.steps.some((step) => leaseToUndo(step) !== 0n);
-    onDone({ ...result, restoresLeased, revision: preview.revision, isCanceled: signal.aborted });
+    const isCanceled = interruption !== undefined;
+    onDone({ ...result, restoresLeased, revision: preview.revision, isCanceled });
+    if (isCanceled) throw interruption.error;
   };
   const name = count === 0 ? 'Roll back' : `Roll back ${countOf(count, 'key')}`;
   return (

@@ -13,6 +13,7 @@ import {
 import { type Client, ClientError, KvService, LeaseService } from '@conclave/sdk';
 import { InsightService, type KeyValue, RangeResponse } from '@conclave/wire';
 import {
+  type Interruptible,
   type PrefixAtRevision,
   importStore,
   keyPages,
@@ -85,7 +86,7 @@ export async function rollBack(
   { steps }: RollbackPreview,
   onProgress: (keys: number) => void,
   signal: AbortSignal,
-): Promise<RollbackResult> {
+): Promise<RollbackResult & Interruptible> {
   const result: RollbackResult = {
     restored: 0,
     deleted: 0,
@@ -94,17 +95,17 @@ export async function rollBack(
   };
   let done = 0;
   const store = rollbackStore(client, signal);
-  await untilAborted(signal, async () => {
+  const end = await untilAborted(signal, async () => {
     for await (const results of applyRollback(store, steps, TXN_OPS_DEFAULT)) {
       for (const { key, outcome } of results) {
         if (outcome === 'restored' || outcome === 'deleted') result[outcome]++;
         else addTo(result[outcome], key);
       }
       onProgress((done += results.length));
-      if (signal.aborted) break;
+      if (done < steps.length) signal.throwIfAborted();
     }
   });
-  return result;
+  return { ...result, ...end };
 }
 
 function rollbackStore(client: Client, signal: AbortSignal): RollbackStore {

@@ -127,7 +127,12 @@ function useFacts(snapshot: ClusterSnapshot): OverviewFacts {
     prefixes: usage.value?.prefixes ?? null,
     quotas: quotas.value === null ? [] : [quotas.value],
     backup: backup && { atMs: backup.timeMs, bytes: backup.bytes },
-    areBackupsListed: listings !== null,
+    ...(listings && {
+      backupListings: {
+        missing: unlistedMembers(listings).map(({ ID }) => ID),
+        files: backupRows(listings).length,
+      },
+    }),
   };
   return { facts, usage, quotas, backupText: lastBackupText(facts, listings, snapshot.isAdmin) };
 }

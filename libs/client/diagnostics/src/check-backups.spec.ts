@@ -25,6 +25,28 @@ test('a continuous backup counts as a recent backup, even if the cluster has bee
 });
 
 test.each([
+  ['no file', [], 0, ['note no backup recorded']],
+  ['only corrupt files', [], 2, ['warning all backups are corrupt']],
+  ['no listing from the member that reports a backup', [1n], 0, []],
+  ['no listing from a member that is down', [2n], 0, []],
+])('listings with %s', (_name, missing, files, expected) => {
+  const recent = new MetricsText(`conclave_backup_last_success_seconds ${NOW_MS / 1e3}`);
+  const members = [
+    { ...memberOf(1), metrics: recent },
+    { ...memberOf(2, DOWN), metrics: null },
+  ];
+  const facts: Partial<ClusterFacts> = {
+    members,
+    backup: null,
+    nowMs: NOW_MS,
+    backupListings: { missing, files },
+  };
+  expect(checkBackups(facts as ClusterFacts).map(({ level, what }) => `${level} ${what}`)).toEqual(
+    expected,
+  );
+});
+
+test.each([
   ['streaming', 'conclave_archive_lag_seconds 61', /^backup-behind: .* 61 seconds behind/],
   ['failing', 'conclave_archive_lag_seconds 5', /^backup-failing: .* 5 seconds behind/],
   ['standby', 'conclave_archive_key_mismatch 1', /^backup-key: .* of \w2 cannot open/],

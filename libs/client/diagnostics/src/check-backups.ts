@@ -89,10 +89,12 @@ function archiveState({ metrics }: MemberFacts): string | null {
 export function latestBackup({
   members,
   backup,
-  areBackupsListed = false,
-}: Pick<ClusterFacts, 'members' | 'backup' | 'areBackupsListed'>): BackupFacts | null {
-  if (areBackupsListed) return backup;
-  const taken = members.map(({ metrics }) => ({
+  backupListings,
+}: Pick<ClusterFacts, 'members' | 'backup' | 'backupListings'>): BackupFacts | null {
+  const unlisted = members.filter(
+    ({ member }) => backupListings?.missing.includes(member.ID) ?? true,
+  );
+  const taken = unlisted.map(({ metrics }) => ({
     atMs: (metrics?.value('conclave_backup_last_success_seconds') ?? 0) * 1_000,
     bytes: metrics?.value('conclave_backup_last_size_bytes') ?? 0,
   }));
@@ -270,8 +272,10 @@ function checkTimelines(members: readonly MemberFacts[]): readonly Finding[] {
 }
 
 function checkFullBackups(facts: ClusterFacts): readonly Finding[] {
-  const { members, nowMs } = facts;
+  const { members, nowMs, backupListings: listings } = facts;
   const known = members.filter(({ metrics }) => metrics !== null);
+  // A member that is down may have the newest backup.
+  if (listings?.missing.some((id) => !known.some(({ member }) => member.ID === id))) return [];
   const latest = (latestBackup(facts)?.atMs ?? 0) / 1_000;
   const ageS = nowMs / 1_000 - latest;
   if (latest > 0 && ageS > DAY_S) {
@@ -284,6 +288,11 @@ function checkFullBackups(facts: ClusterFacts): readonly Finding[] {
         cure: advice`search the leader's log for "scheduled backup failed", or take a backup now: ${saveSnapshot()}`,
       },
     ];
+  }
+  if (latest === 0 && (listings?.files ?? 0) > 0) {
+    const [what, why] = ['all backups are corrupt', 'none of them can be restored'];
+    const cure = advice`check the disk of the backup directory, and take a backup now: ${saveSnapshot()}`;
+    return [{ level: 'warning', code: 'no-backup', what, why, cure }];
   }
   const taken = 'etcd_disk_backend_snapshot_duration_seconds_count';
   const isTaken = known.some(({ metrics }) => (metrics?.value(taken) ?? 0) > 0);

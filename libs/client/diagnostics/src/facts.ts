@@ -101,8 +101,13 @@ export interface ClusterFacts {
    * The newest usable backup in the members' directories. Null if there is none or they were not checked.
    */
   readonly backup: BackupFacts | null;
-  /** The directories were checked. Metrics are then ignored, because their file may be corrupt or gone. */
-  readonly areBackupsListed?: boolean;
+  /** Set if the directories were checked. A listing replaces a member's metrics, whose file may be corrupt. */
+  readonly backupListings?: {
+    /** The members that did not respond. */
+    readonly missing: readonly bigint[];
+    /** Includes the corrupt ones. */
+    readonly files: number;
+  };
   /** A reachable member returned no hash, or one with a different compaction revision. */
   readonly isHashIncomplete?: boolean;
   /** The check used a client certificate, so access without one was not tested. */

@@ -113,6 +113,21 @@ test('deletes a prefix in small transactions, skipping keys written after the pr
   expect(await keysWithPrefix('app')).toEqual(['app/0007', 'app/0100a', 'apple']);
 });
 
+test.each([
+  [1_200, true],
+  [1_000, false],
+])(
+  'a deletion of %d keys that is canceled after one batch is interrupted: %s',
+  async (count, is) => {
+    for (let i = 0; i < count; i++) await client.kv.put(`app/${i}`, 'x');
+    const { revision } = await client.kv.list('apple');
+    const stop = new AbortController();
+    const deletion = { range: prefix('app/'), revision };
+    const done = await deletePrefix(client, deletion, () => stop.abort(), stop.signal);
+    expect([done.deleted, done.interruption !== undefined]).toEqual([1_000, is]);
+  },
+);
+
 test('imports an export, after a dry run that changes nothing', async () => {
   const values = new Map([
     ['app/a', encodeUtf8('{"a": "ü"}')],

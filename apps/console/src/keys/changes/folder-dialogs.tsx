@@ -60,7 +60,8 @@ export function DeletePrefix({ at, pattern, onClose }: PrefixDialogProps): VNode
 
     const all = await deletePrefix(client, { range, revision }, setDone, signal);
     updateParams({ key: '' });
-    notifySuccess(...resultMessage(all, at, signal.aborted));
+    notifySuccess(...resultMessage(all, at, all.interruption !== undefined));
+    if (all.interruption) throw all.interruption.error;
   };
   return (
     <Dialog
@@ -119,7 +120,7 @@ function resultMessage(
   const { deleted, skipped } = done;
   const text = `Deleted ${countOf(deleted, 'key')} ${describePrefix(at)}`;
   const skippedText = `Skipped ${countOf(skipped, 'key')} that changed after the preview`;
-  if (isStopped) return [text, 'Canceled. The remaining keys were not deleted.'];
+  if (isStopped) return [text, 'Canceled. Some keys may remain.'];
   return [text, skipped === 0 ? null : `${skippedText}.`];
 }
 
@@ -232,7 +233,11 @@ export function ImportKeys({ onClose }: FolderDialogProps): VNode {
     const skipped = skippedText(result, onlyAbsent);
     const more = skipped === '' ? null : `Skipped ${skipped}.`;
     const stopped = 'Canceled. To resume, import the same file again.';
-    notifySuccess(`Imported ${countOf(result.written, 'key')}`, signal.aborted ? stopped : more);
+    notifySuccess(
+      `Imported ${countOf(result.written, 'key')}`,
+      result.interruption ? stopped : more,
+    );
+    if (result.interruption && canceled.aborted) throw result.interruption.error;
   };
   const count = preview?.written ?? 0;
   const name = count === 0 ? 'Import' : `Import ${countOf(count, 'key')}`;

@@ -124,21 +124,22 @@ export async function importKeys(
   rules: ImportRules,
   onProgress: (fraction: number) => void,
   signal: AbortSignal,
-): Promise<ImportResult> {
+): Promise<ImportResult & Interruptible> {
   const examples: Uint8Array[] = [];
   const limits = { txnOps: TXN_OPS_DEFAULT, concurrency: isSorted ? CONCURRENCY : 1 };
   const importer = new Importer(importStore(client), rules, limits, (key) => {
     if (examples.length < EXAMPLES_MAX) examples.push(key);
   });
-  await untilAborted(signal, async () => {
+  const end = await untilAborted(signal, async () => {
     for await (const entry of readImportFile(file.name, readChunks(file))) {
-      if (signal.aborted) break;
+      if (signal.aborted) await importer.flush();
+      signal.throwIfAborted();
       await importer.add(entry);
       onProgress(entry.bytesRead / file.size);
     }
     await importer.flush();
   });
-  return { ...importer.counts, examples };
+  return { ...importer.counts, examples, ...end };
 }
 
 export function importStore(client: Client): ImportStore {
@@ -178,7 +179,7 @@ export async function deletePrefix(
   { range, revision }: PrefixDeletion,
   onProgress: (done: DeletionProgress) => void,
   signal: AbortSignal,
-): Promise<DeletionProgress> {
+): Promise<DeletionProgress & Interruptible> {
   const done: DeletionProgress = { deleted: 0, skipped: 0 };
   /** `entries` are sorted. If their range contains a newer key, each half is tried separately. */
   const remove = async (entries: readonly Entry[]): Promise<void> => {
@@ -199,8 +200,9 @@ export async function deletePrefix(
     }
   };
   let from = range.key;
-  await untilAborted(signal, async () => {
-    while (!signal.aborted) {
+  const end = await untilAborted(signal, async () => {
+    for (;;) {
+      signal.throwIfAborted();
       const rest = { key: from, end: range.end };
       const { entries, more } = await client.kv.list(rest, { keysOnly: true, limit: KEYS_MAX });
       await remove(entries);
@@ -210,15 +212,28 @@ export async function deletePrefix(
       from = keyAfter(last.keyBytes);
     }
   });
-  return done;
+  return { ...done, ...end };
 }
 
-/** Requests fail once an action is canceled. Ignores that, so that the caller can report its progress. */
-export async function untilAborted(signal: AbortSignal, work: () => Promise<void>): Promise<void> {
+/** The result of an operation that has several requests. */
+export interface Interruptible {
+  /**
+   * Set if it was canceled and did not finish. The action reports its progress, and then throws the error:
+   * the cancellation, or the failure of a request that had already been sent.
+   */
+  readonly interruption?: { readonly error: unknown };
+}
+
+export async function untilAborted(
+  signal: AbortSignal,
+  work: () => Promise<void>,
+): Promise<Interruptible> {
   try {
     await work();
+    return {};
   } catch (error) {
     if (!signal.aborted) throw error;
+    return { interruption: { error } };
   }
 }
 

@@ -112,6 +112,8 @@ function NotSaved({ text, mayBeSaved, onSave }: NotSavedProps): VNode {
   );
 }
 
+class InvalidSyntax extends Error {}
+
 class EditConflict extends Error {
   readonly theirs: Entry | null;
 
@@ -131,17 +133,16 @@ async function saveDraft(
   const { base, lease, text, form, language } = draft;
   const value = draftToValue(draft);
   if (typeof value === 'string') return { type: 'invalid', text: value, mayBeSaved: false };
-  const problem = skipsValidation ? null : await findSyntaxError(text, language);
-  if (problem !== null) {
-    const message = `Invalid ${LANGUAGE_NAMES[language]}: ${problem}`;
-    return { type: 'invalid', text: message, mayBeSaved: true };
-  }
   if (base !== null && equalBytes(value, base.value)) {
     setDraft(name, null);
     notifySuccess('No changes to save');
     return { type: 'none' };
   }
   const write = async (client: Client): Promise<void> => {
+    // The parser may have to be downloaded, and Cancel must cover that wait too.
+    const problem = skipsValidation ? null : await findSyntaxError(text, language);
+    if (problem !== null)
+      throw new InvalidSyntax(`Invalid ${LANGUAGE_NAMES[language]}: ${problem}`);
     const done = await saveKey(client, { key: name, value, base, lease });
     if (!done.isSaved) throw new EditConflict(done.theirs);
     if (draft.text === text && draft.form === form) setDraft(name, null);
@@ -156,6 +157,8 @@ async function saveDraft(
     await action.run(write);
     return { type: 'none' };
   } catch (error) {
+    if (error instanceof InvalidSyntax)
+      return { type: 'invalid', text: error.message, mayBeSaved: true };
     if (error instanceof EditConflict) return { type: 'conflict', theirs: error.theirs };
     if (isLeaseExpired(error)) return { type: 'invalid', text: LEASE_EXPIRED, mayBeSaved: false };
     return { type: 'failure', error: toClientError(error) };
