@@ -2,7 +2,7 @@
  * Converts the parameters of a `/v2/keys` request to a `V2Request`, with etcd's checks in etcd's
  * order.
  */
-import { NUMBER_MAX } from '@conclave/base';
+import { NUMBER_MAX, announceAllocation } from '@conclave/base';
 import { V2Request } from '@conclave/wire';
 import { type KeyError, KeyErrorCode } from './key-error.js';
 
@@ -147,6 +147,8 @@ export interface Form {
 
 /** The same limit as in recent Go releases. */
 const FIELDS_MAX = 10_000;
+/** The text of a body, and the bytes and the text of its decoded values. */
+const PARSED_COPIES = 3;
 const NO_FORM: Form = Object.freeze({ values: new Map(), error: null });
 const FORM_TYPE = 'application/x-www-form-urlencoded';
 const TOKEN = "[!#$%&'*+.^_`|~0-9A-Za-z-]+";
@@ -178,6 +180,7 @@ function readBody(contentType: string, body: Buffer): Form {
   const type = (semicolon < 0 ? contentType : contentType.slice(0, semicolon)).trim().toLowerCase();
   const error = mediaTypeError(type, semicolon < 0 ? '' : contentType.slice(semicolon));
   if (type !== FORM_TYPE) return error === null ? NO_FORM : { ...NO_FORM, error };
+  announceAllocation(PARSED_COPIES * body.length);
   const form = readFields(body.toString('latin1'));
   return { values: form.values, error: error ?? form.error };
 }

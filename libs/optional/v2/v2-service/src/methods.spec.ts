@@ -61,7 +61,7 @@ test('large events must fit into memory, and small writes and deletes always do'
   bench.replica.raiseFeature(FEATURE_SUPPORTED);
   const status = (val: string, path = '/a') => bench.status(DO, { method: 'PUT', path, val });
   const large = 'v'.repeat(20_000);
-  expect(status('<'.repeat(30_000))).toBe(`3 ${EtcdError.REQUEST_TOO_LARGE}`);
+  expect(status('<'.repeat(15_000))).toBe(`3 ${EtcdError.REQUEST_TOO_LARGE}`);
   const release = bench.api.ledger.setAside(600_000);
   expect(status(large)).toBe(`8 ${EtcdError.TOO_MANY_REQUESTS}`);
   release();

@@ -2,7 +2,7 @@
  * Quotes the long values of an event before its entry is applied, so that the member can yield in
  * between. It is only a cache: the result does not depend on what was prepared.
  */
-import { quotedBytes, textSlices } from '@conclave/base';
+import { announcePart, quotedBytes, textSlices } from '@conclave/base';
 
 /** About 10 ms for text that consists of escapes. */
 const SLICES_PER_STEP = 16;
@@ -22,7 +22,9 @@ class Quotation {
     for (let i = 0; i < slicesMax; i++) {
       const slice = this.#slices.next();
       if (slice.done === true) return true;
-      this.parts.push(quotedBytes(slice.value).subarray(1, -1));
+      const quoted = quotedBytes(slice.value);
+      announcePart(slice.value.length + quoted.length);
+      this.parts.push(quoted.subarray(1, -1));
     }
     return false;
   }

@@ -45,6 +45,9 @@ const SMALL_DELETES_BYTES_MIN = 8 * 2 ** 20;
 /** A delete that needs less than this part of what is free is not examined or counted. */
 const UNCOUNTED_DELETE_SHARE = 1 / 1_024;
 
+/** Its quoted values, the event, two forms of the response, its row, and three copies in RocksDB. */
+const EVENT_COPIES = 8;
+
 /** In addition to the key itself: 18 bytes in the index, and 13 until the write reaches RocksDB. */
 const DELETED_KEY_BYTES = 31;
 /** An unpacked key is an object, whose list of versions may be copied to add the tombstone. */
@@ -141,7 +144,7 @@ export class WriteMemory {
    * function that releases its memory, or null if it has ended the call.
    */
   admitEvent(call: UnaryCall, eventBytes: number): (() => void) | null {
-    const bytes = REQUEST_COPIES * eventBytes;
+    const bytes = EVENT_COPIES * eventBytes;
     if (this.#ledger.fits({ heapBytes: 0, nativeBytes: bytes }))
       return this.#setAside(call, bytes, EVENTS_SHARE);
     call.end(Status.INVALID_ARGUMENT, EtcdError.REQUEST_TOO_LARGE);
