@@ -101,7 +101,7 @@ export interface ClusterFacts {
    * The newest usable backup in the members' directories. Null if there is none or they were not checked.
    */
   readonly backup: BackupFacts | null;
-  /** Set if the directories were checked. A listing replaces a member's metrics, whose file may be corrupt. */
+  /** Set if the directories were checked. A listing replaces metrics, whose file may be corrupt. */
   readonly backupListings?: {
     /** The members that did not respond. */
     readonly missing: readonly bigint[];

@@ -208,13 +208,8 @@ export function ImportKeys({ onClose }: FolderDialogProps): VNode {
         const { isSorted } = await validateFile(file);
         const rules = { onlyAbsent, dryRun: true };
         const onProgress = (fraction: number): void => show(null, fraction);
-        const result = await importKeys(
-          requireClient(),
-          { file, isSorted },
-          rules,
-          onProgress,
-          signal,
-        );
+        const source = { file, isSorted };
+        const result = await importKeys(requireClient(), source, rules, onProgress, signal);
         show({ ...result, isSorted, signal });
       };
       show(null);
