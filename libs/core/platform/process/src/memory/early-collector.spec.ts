@@ -30,9 +30,14 @@ describe('EarlyCollector', () => {
     expect([collects(100, 70, 20), collects(100, 80, 20)]).toEqual([false, true]);
   });
 
-  it('collects again only after the process has grown', () => {
+  it.each([
+    [200, 16],
+    [216, 8],
+    [222, 5],
+  ])('at %i MiB, collects again only after the process has grown by %i', (live, growth) => {
     const collects = newCollector();
-    expect([0, 0, 14, 15].map((mib) => collects(220, mib, 1))).toEqual([true, false, false, true]);
+    const garbage = [0, 0, growth - 2, growth - 1];
+    expect(garbage.map((mib) => collects(live, mib, 1))).toEqual([true, false, false, true]);
     expect([0, 100].map((mib) => collects(100, mib, 1))).toEqual([false, true]);
   });
 

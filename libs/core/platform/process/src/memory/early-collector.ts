@@ -11,6 +11,8 @@ const GROWTH_SHARE = 1 / 16;
 /** Between this share and the limit, less garbage fits. Above it, more collections would not help. */
 const TIGHT_SHARE = 7 / 8;
 const TIGHT_GROWTH_SHARE = 1 / 64;
+/** What a burst of requests can allocate between two checks. Garbage gets half of the rest. */
+const UNANNOUNCED_BYTES = 24 * 2 ** 20;
 /** Above the threshold, a scavenge follows each time that this share has been allocated. */
 const SCAVENGE_SHARE = 1 / 32;
 /** The resident size includes about this much of the program's files, which the kernel can reclaim. */
@@ -70,11 +72,7 @@ export class EarlyCollector {
       this.#unscavengedBytes = 0;
       memory.scavenge();
     }
-    const isTight =
-      this.#lowestBytes > TIGHT_SHARE * this.#limitBytes &&
-      this.#lowestBytes < this.#limitBytes + FILE_BYTES;
-    const growthShare = isTight ? TIGHT_GROWTH_SHARE : GROWTH_SHARE;
-    const hasGrown = residentBytes + bytes - this.#lowestBytes >= growthShare * this.#limitBytes;
+    const hasGrown = residentBytes + bytes - this.#lowestBytes >= this.#growthBytes();
     if (spareBytes >= 0 || !hasGrown) return spareBytes;
     const isCritical = this.#isCritical(bytes);
     if (isCritical || memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
@@ -85,6 +83,15 @@ export class EarlyCollector {
       this.#lowestBytes = this.#usedBytes();
     }
     return spareBytes;
+  }
+
+  /** Returns how much the process may grow between two collections. */
+  #growthBytes(): number {
+    const [limit, lowest] = [this.#limitBytes, this.#lowestBytes];
+    const [min, max] = [TIGHT_GROWTH_SHARE * limit, GROWTH_SHARE * limit];
+    if (lowest >= limit + FILE_BYTES) return max;
+    if (lowest > TIGHT_SHARE * limit) return min;
+    return Math.max(min, Math.min(max, (limit - UNANNOUNCED_BYTES - lowest) / 2));
   }
 
   #isCritical(bytes: number): boolean {
