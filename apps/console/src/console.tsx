@@ -32,7 +32,7 @@ export function App(): VNode {
     case 'open':
       return <Shell />;
     case 'login':
-      return <Login reason={now.reason} />;
+      return <Login reason={now.reason} name={now.name ?? ''} />;
     case 'unreachable':
       return (
         <main class="alone">
@@ -55,7 +55,7 @@ export function App(): VNode {
 }
 
 /** The login form. It is not shown if the browser's client certificate identifies a user. */
-export function Login({ reason }: { readonly reason: string }): VNode {
+export function Login({ reason, name }: { readonly reason: string; readonly name: string }): VNode {
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
@@ -76,7 +76,14 @@ export function Login({ reason }: { readonly reason: string }): VNode {
         )}
         <label>
           Username
-          <input name="name" autocomplete="username" autocapitalize="none" required autofocus />
+          <input
+            name="name"
+            defaultValue={name}
+            autocomplete="username"
+            autocapitalize="none"
+            required
+            autofocus
+          />
         </label>
         <label>
           Password

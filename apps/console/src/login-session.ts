@@ -15,8 +15,8 @@ import { fetchOwnReport, readMetadata } from './leader.js';
 
 export type Session =
   | { readonly type: 'connecting' }
-  /** The cluster requires authentication. `reason` is the error of the last attempt. */
-  | { readonly type: 'login'; readonly reason: string }
+  /** The cluster requires authentication. `reason` and `name` are from the last attempt. */
+  | { readonly type: 'login'; readonly reason: string; readonly name?: string }
   /** The connection is retried automatically. */
   | { readonly type: 'unreachable'; readonly reason: string }
   | OpenSession;
@@ -95,7 +95,11 @@ export async function openSession(
     if (state.value !== pendingState) return;
     if (isTransient(error)) return scheduleReconnect(user, errorMessage(error));
     const isFirst = user === null && error.message === EtcdError.USER_EMPTY;
-    state.value = { type: 'login', reason: isFirst ? '' : loginReason(error) };
+    state.value = {
+      type: 'login',
+      reason: isFirst ? '' : loginReason(error),
+      name: user?.name ?? '',
+    };
   }
 }
 

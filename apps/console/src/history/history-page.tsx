@@ -159,9 +159,30 @@ export function Comparison(): VNode {
           onOpen={() => submit()}
           onDone={refresh}
         />
+        <ListScope isOutdated={Object.keys(typed).length > 0} selected={selected} />
         <QueryView query={range}>{(value) => <RangeResult at={at} range={value} />}</QueryView>
       </div>
     </Card>
+  );
+}
+
+/** Explains why the list differs from what a rollback would undo. */
+function ListScope(props: {
+  readonly isOutdated: boolean;
+  readonly selected: number;
+}): VNode | null {
+  if (props.isOutdated) {
+    return (
+      <Notice tone="warn" title="This list is for the previous prefix and revision">
+        Select Compare to update it.
+      </Notice>
+    );
+  }
+  if (props.selected === 0) return null;
+  return (
+    <Notice tone="quiet" title={`This list ends at revision ${countText(props.selected)}`}>
+      A rollback also undoes all later changes.
+    </Notice>
   );
 }
 

@@ -78,6 +78,7 @@ withBrowser(
   async () => {
     await page.waitForText('keys changed');
     await page.fill('Key prefix', 'time/');
+    await page.waitForText('This list is for the previous prefix');
     await page.click('10 minutes');
     await page.waitForText(/1 key changed\s+created\s+time\/late/);
     await page.click('Roll back to revision 502…');
@@ -323,7 +324,12 @@ withBrowser(
     client.close();
     client = new Client({ endpoints: cluster.endpoints, user: { name: 'root', password: 'root' } });
     await page.goTo('live?at=team/');
-    await page.logIn('ann', 'ann');
+    await page.fill('Username', 'ann');
+    await page.fill('Password', 'wrong');
+    await page.click('Log in');
+    await page.waitForText('Invalid username or password');
+    await page.fill('Password', 'ann');
+    await page.click('Log in');
     await page.waitForText('Permission denied for some of these keys');
     await client.auth.grantRole('ann', 'team');
     await page.waitForText('Watching');
