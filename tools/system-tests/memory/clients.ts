@@ -141,8 +141,10 @@ export class LoadClient {
     const frame = Buffer.concat([Buffer.alloc(5), encode(method, fields)]);
     frame.writeUInt32BE(frame.length - 5, 1);
     const headers = { ':method': 'POST', ':path': method.path, 'content-type': 'application/grpc' };
+    // A gateway gives a call without a deadline only 7 seconds to begin its response.
+    const timeout = this.deadlineMs > DEADLINE_MS && { 'grpc-timeout': `${this.deadlineMs}m` };
     return withDeadline(this.deadlineMs, async (signal) => {
-      const stream = session.request({ ...headers, te: 'trailers' }, { signal });
+      const stream = session.request({ ...headers, ...timeout, te: 'trailers' }, { signal });
       let last: IncomingHttpHeaders = {};
       for (const event of ['response', 'trailers']) stream.on(event, (found) => (last = found));
       const read = pause(speed === 'slow' ? SLOW_READER_MS : 0).then(() => stream.resume());
