@@ -10,7 +10,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Duplex } from 'node:stream';
 import { Socket } from 'node:net';
 
-import { timerMs } from '@conclave/base';
+import { SMALL_REQUEST_BYTES, timerMs } from '@conclave/base';
 import { type InputScheduler, httpExemption } from '@conclave/overload';
 import { identityOf } from './peer-identity.js';
 
@@ -179,6 +179,8 @@ export class Http1Server {
       response.once('close', input.exemptStarted());
       return start();
     }
+    // In the queue, the start of a large body would take memory that nothing counts.
+    if (mayHaveLargeBody(request)) return start();
     input.submit(identityOf(socket).address, 'request', {
       run: start,
       drop: () => void socket.destroy(),
@@ -224,6 +226,10 @@ export class Http1Server {
     this.#whenEmpty = null;
     whenEmpty?.();
   }
+}
+
+function mayHaveLargeBody({ headers }: IncomingMessage): boolean {
+  return Number(headers['content-length']) > SMALL_REQUEST_BYTES || 'transfer-encoding' in headers;
 }
 
 /**

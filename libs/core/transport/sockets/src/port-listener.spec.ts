@@ -56,6 +56,32 @@ test('dispatches the connections that become ready at once over several iteratio
   expect(largest).toBeLessThanOrEqual(80);
 });
 
+test('a connection that has sent much does not wait, and starts only once', async () => {
+  const started: Socket[] = [];
+  const http1 = (socket: Socket): void => void started.push(socket);
+  const listener = new PortListener({ protocols: { http2: null, http1 } });
+  await listener.listen('http://127.0.0.1:0');
+  const adopt = (first: string): Socket => {
+    const socket = new Socket();
+    listener.adopt(socket);
+    socket.emit('data', Buffer.from(first));
+    return socket;
+  };
+  const small = Array.from({ length: 200 }, () => adopt('PUT'));
+  const [waiting, growing] = small.slice(-2) as [Socket, Socket];
+  growing.emit('data', Buffer.alloc(16_384));
+  const large = adopt('PUT'.padEnd(16_384));
+  expect([waiting, growing, large].map((one) => started.includes(one))).toEqual([
+    false,
+    true,
+    true,
+  ]);
+  const last = adopt('GET');
+  while (!started.includes(last) || !started.includes(waiting)) await new Promise(setImmediate);
+  listener.close();
+  expect(started.filter((one) => one === growing)).toHaveLength(1);
+});
+
 const hasIpv6 = Object.values(networkInterfaces())
   .flat()
   .some((each) => each?.address === '::1');

@@ -84,6 +84,7 @@ export interface BoundPort {
 export const CONNECTION_SETUP_MS = 120_000;
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');
+const NO_BYTES = Buffer.alloc(0);
 const TLS_HANDSHAKE = 0x16;
 const FIRST_BYTE_MS = 10_000;
 /** Across all URLs of one listener. */
@@ -273,18 +274,32 @@ export class PortListener {
     });
   }
 
-  /** A socket is read while it waits, because only that shows whether its client has left. */
+  /**
+   * A socket is read while it waits, because only that shows whether its client has left. One that has
+   * sent much starts at once, because only its protocol can count that memory, or refuse it.
+   */
   #schedule(socket: Socket, protocol: Protocol, first: Buffer): void {
     let seen = first;
+    let isStarted = false;
+    const start = (): void => {
+      if (isStarted) return;
+      isStarted = true;
+      this.#start(socket.off('data', onData).pause(), protocol, seen);
+      // The queue may retain this task.
+      seen = NO_BYTES;
+    };
     const onData = (chunk: Buffer): void => {
       seen = Buffer.concat([seen, chunk]);
       announcePart(chunk.length + seen.length);
-      if (seen.length >= WAITING_BYTES_MAX) socket.pause();
+      if (seen.length < WAITING_BYTES_MAX) return;
+      if (protocol === 'tls') socket.pause();
+      else start();
     };
+    if (protocol !== 'tls' && seen.length >= WAITING_BYTES_MAX) return start();
     this.#unknown.add(socket);
     const waits = this.#input.submit(addressOf(socket), protocol, {
-      run: () => this.#start(socket.off('data', onData).pause(), protocol, seen),
-      drop: () => void this.#unknown.delete(socket.destroy()),
+      run: start,
+      drop: () => void (isStarted || this.#unknown.delete(socket.destroy())),
       hasLeft: () => socket.destroyed,
     });
     if (waits) socket.on('data', onData).resume();
