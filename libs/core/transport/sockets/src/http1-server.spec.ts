@@ -41,6 +41,25 @@ test.each([
   },
 );
 
+test.each([
+  [10, 1],
+  [20_000, 0],
+])('a chunked body of %d bytes is queued %d times', async (bytes, times) => {
+  const input = createInputScheduler(NO_PROBE);
+  const submit = jest.spyOn(input, 'submit');
+  const http = new Http1Server({ input, handler: (_request, response) => void response.end() });
+  const server = createServer((socket) => http.accept(socket)).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const body = `${bytes.toString(16)}\r\n${'v'.repeat(bytes)}\r\n0\r\n\r\n`;
+  client.write(`PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n${body}`);
+  await once(client, 'data');
+  client.destroy();
+  await new Promise<void>((resolve) => http.shutdown(0, resolve));
+  server.close();
+  expect(submit).toHaveBeenCalledTimes(times);
+});
+
 test('a socket that is paused right after it was resumed is not read', async () => {
   let isReading: unknown;
   const http = new Http1Server({

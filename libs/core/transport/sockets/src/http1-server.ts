@@ -179,13 +179,18 @@ export class Http1Server {
       response.once('close', input.exemptStarted());
       return start();
     }
-    // In the queue, the start of a large body would take memory that nothing counts.
-    if (mayHaveLargeBody(request)) return start();
-    input.submit(identityOf(socket).address, 'request', {
-      run: start,
-      drop: () => void socket.destroy(),
-      hasLeft: () => request.destroyed,
-    });
+    const submit = (bodyBytes: number): void => {
+      // In the queue, the start of a large body would take memory that nothing counts.
+      if (bodyBytes > SMALL_REQUEST_BYTES) return start();
+      input.submit(identityOf(socket).address, 'request', {
+        run: start,
+        drop: () => void socket.destroy(),
+        hasLeft: () => request.destroyed,
+      });
+    };
+    // A chunked body counts with the part that has arrived with its headers.
+    if ('transfer-encoding' in request.headers) setImmediate(() => submit(request.readableLength));
+    else submit(Number(request.headers['content-length'] ?? 0));
   }
 
   #onResponseClosed(socket: Duplex): void {
@@ -226,10 +231,6 @@ export class Http1Server {
     this.#whenEmpty = null;
     whenEmpty?.();
   }
-}
-
-function mayHaveLargeBody({ headers }: IncomingMessage): boolean {
-  return Number(headers['content-length']) > SMALL_REQUEST_BYTES || 'transfer-encoding' in headers;
 }
 
 /**

@@ -300,7 +300,7 @@ export class PortListener {
     const waits = this.#input.submit(addressOf(socket), protocol, {
       run: start,
       drop: () => void (isStarted || this.#unknown.delete(socket.destroy())),
-      hasLeft: () => socket.destroyed,
+      hasLeft: () => !isStarted && socket.destroyed,
     });
     if (waits) socket.on('data', onData).resume();
   }
