@@ -28,6 +28,12 @@ test.each([
   ['no file', [], 0, ['note no backup recorded']],
   ['only corrupt files', [], 2, ['warning all backups are corrupt']],
   ['no listing from the member that reports a backup', [1n], 0, []],
+  [
+    'corrupt files and a member that is down',
+    [2n],
+    1,
+    ['warning all backups on the members that responded are corrupt'],
+  ],
   ['no listing from a member that is down', [2n], 0, []],
 ])('listings with %s', (_name, missing, files, expected) => {
   const recent = new MetricsText(`conclave_backup_last_success_seconds ${NOW_MS / 1e3}`);

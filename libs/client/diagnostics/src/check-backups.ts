@@ -274,8 +274,8 @@ function checkTimelines(members: readonly MemberFacts[]): readonly Finding[] {
 function checkFullBackups(facts: ClusterFacts): readonly Finding[] {
   const { members, nowMs, backupListings: listings } = facts;
   const known = members.filter(({ metrics }) => metrics !== null);
-  // A member that is down may have the newest backup.
-  if (listings?.missing.some((id) => !known.some(({ member }) => member.ID === id))) return [];
+  const missing = listings?.missing ?? [];
+  const scope = missing.length === 0 ? '' : ' on the members that responded';
   const latest = (latestBackup(facts)?.atMs ?? 0) / 1_000;
   const ageS = nowMs / 1_000 - latest;
   if (latest > 0 && ageS > DAY_S) {
@@ -283,20 +283,20 @@ function checkFullBackups(facts: ClusterFacts): readonly Finding[] {
       {
         level: 'warning',
         code: 'backup-old',
-        what: `the latest backup is ${Math.round(ageS / HOUR_S)} hours old`,
+        what: `the latest backup${scope} is ${Math.round(ageS / HOUR_S)} hours old`,
         why: 'restoring it would lose every later write',
         cure: advice`search the leader's log for "scheduled backup failed", or take a backup now: ${saveSnapshot()}`,
       },
     ];
   }
   if (latest === 0 && (listings?.files ?? 0) > 0) {
-    const [what, why] = ['all backups are corrupt', 'none of them can be restored'];
+    const [what, why] = [`all backups${scope} are corrupt`, 'none of them can be restored'];
     const cure = advice`check the disk of the backup directory, and take a backup now: ${saveSnapshot()}`;
     return [{ level: 'warning', code: 'no-backup', what, why, cure }];
   }
   const taken = 'etcd_disk_backend_snapshot_duration_seconds_count';
   const isTaken = known.some(({ metrics }) => (metrics?.value(taken) ?? 0) > 0);
-  if (known.length === 0 || latest > 0 || isTaken) return [];
+  if (known.length === 0 || latest > 0 || isTaken || missing.length > 0) return [];
   return [
     {
       level: 'note',
