@@ -75,10 +75,10 @@ conclave_campaign() {
     [012]:*) echo 'conclave: a lock needs a name and a command' >&2 && return 1 ;;
     *:[0-4] | *:0* | *:*[!0-9]*) echo "lock_ttl must be at least 5, got $conclave_ttl" >&2 && return 1 ;;
   esac
-  # The servers recognize an overwritten key as a lock's only by this form of ID.
-  conclave_name=$1 conclave_value=${2:-$(uname -n):$$} conclave_id=lock-$(conclave_random 16) conclave_exit=1
+  conclave_name=$1 conclave_value=${2:-$(uname -n):$$} conclave_id=$(conclave_random 16) conclave_exit=1
   shift 2
-  conclave_route="locks?key=$(conclave_encode "$conclave_name")&id=$conclave_id"
+  # The servers recognize an overwritten key as a lock's only by this form of ID.
+  conclave_route="locks?key=$(conclave_encode "$conclave_name")&id=lock-$conclave_id"
   # A frozen server may take this long, and the command has that long between SIGTERM and SIGKILL.
   conclave_timeout=$((conclave_ttl < 50 ? conclave_ttl * 20 : 1000)) conclave_grace=$((conclave_ttl * 100 / 6))
   conclave_trap
