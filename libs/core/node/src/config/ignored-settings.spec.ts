@@ -5,6 +5,10 @@ import { join } from 'node:path';
 import { FLAG_GROUPS, loadConfig } from '../../../../../apps/node/src/features.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-ignored-'));
+// The default data directory is relative, and `npm start` leaves one in the repository.
+const workingDirectory = process.cwd();
+beforeAll(() => process.chdir(directory));
+afterAll(() => process.chdir(workingDirectory));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 interface Input {
