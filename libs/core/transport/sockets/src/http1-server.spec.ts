@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { NO_PROBE } from '@conclave/base';
+import type { InputTask } from '@conclave/overload';
 import { Http1Server } from './http1-server.js';
 import { createInputScheduler } from './system-input.js';
 
@@ -42,22 +43,40 @@ test.each([
 );
 
 test.each([
-  [10, 1],
-  [20_000, 0],
-])('a chunked body of %d bytes is queued %d times', async (bytes, times) => {
+  [10, ['turn', 'handled']],
+  [200_000, ['handled', 'turn']],
+])('a queued request whose chunked body of %d bytes arrives later: %j', async (bytes, expected) => {
+  const events: string[] = [];
   const input = createInputScheduler(NO_PROBE);
-  const submit = jest.spyOn(input, 'submit');
-  const http = new Http1Server({ input, handler: (_request, response) => void response.end() });
+  const queued = new Promise<InputTask>((resolve) => {
+    jest.spyOn(input, 'submit').mockImplementation((_address, _kind, task) => {
+      resolve(task);
+      return true;
+    });
+  });
+  const http = new Http1Server({
+    input,
+    handler(request, response) {
+      events.push('handled');
+      request.resume().on('end', () => response.end());
+    },
+  });
   const server = createServer((socket) => http.accept(socket)).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  const body = `${bytes.toString(16)}\r\n${'v'.repeat(bytes)}\r\n0\r\n\r\n`;
-  client.write(`PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n${body}`);
-  await once(client, 'data');
+  client.write('PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n');
+  const task = await queued;
+  const response = once(client, 'data');
+  client.write(`${bytes.toString(16)}\r\n${'v'.repeat(bytes)}\r\n0\r\n\r\n`);
+  if (bytes > 10) await response;
+  events.push('turn');
+  expect(task.hasLeft()).toBe(false);
+  task.run();
+  await response;
   client.destroy();
   await new Promise<void>((resolve) => http.shutdown(0, resolve));
   server.close();
-  expect(submit).toHaveBeenCalledTimes(times);
+  expect(events).toEqual(expected);
 });
 
 test('a socket that is paused right after it was resumed is not read', async () => {

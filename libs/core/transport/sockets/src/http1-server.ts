@@ -13,6 +13,7 @@ import { Socket } from 'node:net';
 import { SMALL_REQUEST_BYTES, timerMs } from '@conclave/base';
 import { type InputScheduler, httpExemption } from '@conclave/overload';
 import { identityOf } from './peer-identity.js';
+import { QueuedRequest } from './queued-request.js';
 
 export interface Http1Limits {
   /** The size of the request line and headers. Larger requests get 431. */
@@ -179,18 +180,10 @@ export class Http1Server {
       response.once('close', input.exemptStarted());
       return start();
     }
-    const submit = (bodyBytes: number): void => {
-      // In the queue, the start of a large body would take memory that nothing counts.
-      if (bodyBytes > SMALL_REQUEST_BYTES) return start();
-      input.submit(identityOf(socket).address, 'request', {
-        run: start,
-        drop: () => void socket.destroy(),
-        hasLeft: () => request.destroyed,
-      });
-    };
-    // A chunked body counts with the part that has arrived with its headers.
-    if ('transfer-encoding' in request.headers) setImmediate(() => submit(request.readableLength));
-    else submit(Number(request.headers['content-length'] ?? 0));
+    // In the queue, the start of a large body would take memory that nothing counts.
+    if (Number(request.headers['content-length']) > SMALL_REQUEST_BYTES) return start();
+    const task = new QueuedRequest(request, start);
+    if (input.submit(identityOf(socket).address, 'request', task)) task.startIfLarge();
   }
 
   #onResponseClosed(socket: Duplex): void {
