@@ -105,7 +105,7 @@ export class JsonExchange implements ServerCall, TicketHolder {
     return this.#output.bytes;
   }
 
-  /** The body is read once `login` has succeeded. */
+  /** The body is read once `login` has succeeded. It takes its memory at once, because its start has arrived. */
   start(login: Promise<LoginResult> | null, length: number | null): void {
     // A longer body is refused when the limit has been read.
     this.#length = length === null ? null : Math.min(length, this.#host.limits.bodyBytesMax);
@@ -118,8 +118,11 @@ export class JsonExchange implements ServerCall, TicketHolder {
     if (timeoutMs !== null) {
       this.#deadline = setTimeout(() => this.#timerFired(), timerMs(timeoutMs));
     }
-    if (login === null) this.#startReading();
-    else void login.then((result) => this.#onLogin(result));
+    if (login !== null) {
+      this.pauseInput();
+      void login.then((result) => this.#onLogin(result));
+    }
+    this.#startReading();
   }
 
   #onLogin(login: LoginResult): void {
@@ -128,7 +131,7 @@ export class JsonExchange implements ServerCall, TicketHolder {
     const metadata = new Map(this.headers.metadata).set('authorization', login.token);
     this.headers = { ...this.headers, metadata };
     this.#hasPassword = true;
-    this.#startReading();
+    this.resumeInput();
   }
 
   #startReading(): void {

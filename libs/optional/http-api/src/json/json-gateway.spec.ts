@@ -8,6 +8,7 @@ import {
   Status,
   encodeUtf8,
   UNCOUNTED_REQUESTS,
+  UNCOUNTED_TICKET,
 } from '@conclave/base';
 import { grpcLimits } from '@conclave/grpc';
 import { until } from '@conclave/testkit/until';
@@ -44,13 +45,13 @@ let handler: Handler;
 let gateway: JsonGateway;
 let server: Server | null = null;
 
-async function start(limits: Partial<JsonGatewayLimits> = {}): Promise<void> {
+async function start(limits: Partial<JsonGatewayLimits> = {}, memory = UNCOUNTED_REQUESTS) {
   handler = new Handler();
   const services = new Map(METHODS.map((method) => [method.service, handler]));
   gateway = new JsonGateway(
     { ...jsonGatewayLimits(grpcLimits({ messageBytesMax: 1 << 20 })), ...limits },
     services,
-    UNCOUNTED_REQUESTS,
+    memory,
   );
   const created = createServer((q, a) => {
     a.on('error', () => undefined);
@@ -348,4 +349,28 @@ test('cancels the handler when the client disconnects', async () => {
   socket.destroy();
   await until('the call is cancelled', () => handler.events.includes('cancelled'));
   expect(gateway.callCount).toBe(0);
+});
+
+test('a request takes its memory while it waits for a login, and is read only afterward', async () => {
+  const admits = jest.fn(() => true);
+  const account = {
+    ...UNCOUNTED_REQUESTS.account(),
+    ticket: () => ({ ...UNCOUNTED_TICKET, admits }),
+  };
+  await start({}, { isPlentiful: false, account: () => account });
+  const body = JSON.stringify({ key: 'YQ==', value: 'A'.repeat(100_000) });
+  const reply = post('/v3/kv/put', body, { authorization: 'Basic YTpi' });
+  await until(() => handler.calls.length > 0);
+  expect(admits.mock.calls).toEqual([[0, body.length]]);
+  handler.onMessage = (call) => {
+    call.send(PutResponse.encode(PutResponse.create()));
+    call.end(Status.OK, '');
+  };
+  // An empty response reports that authentication is disabled.
+  handler.onMessage(handler.calls[0] as ServerCall, new Uint8Array());
+  expect(await reply).toMatchObject({ status: 200 });
+  expect(handler.calls.map(({ headers }) => headers.method)).toEqual([
+    '/etcdserverpb.Auth/AuthStatus',
+    '/etcdserverpb.KV/Put',
+  ]);
 });
