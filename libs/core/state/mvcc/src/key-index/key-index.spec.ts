@@ -3,6 +3,7 @@ import { residentBytes } from '@conclave/memory';
 import { testSeed } from '@conclave/testkit';
 import { VersionPacker } from '../encoding/packed-version.js';
 import type { StoredVersion } from '../types.js';
+import type { KeyHistory } from './key-history.js';
 import { FIRST_VERSION, KeyIndex, type VersionPosition } from './key-index.js';
 
 const seed = testSeed(process.env);
@@ -77,6 +78,18 @@ class Pair {
     return [count, steps];
   }
 
+  /** Walks in steps, and returns the numbers of the visited keys and of those that exist at `revision`. */
+  walk(lo: string, hi: string | null, revision: number) {
+    const found = { visited: 0, live: 0 };
+    const visit = (history: KeyHistory): boolean => {
+      found.live += Number(history.aliveAt(revision) >= 0);
+      return ++found.visited > 0;
+    };
+    for (let from: string | null = lo; from !== null;)
+      from = this.index.walk(from, hi, 100, visit, revision);
+    return found;
+  }
+
   expectedCount(lo: string, hi: string | null, revision: number): number {
     let count = 0;
     for (const [key, versions] of this.model) {
@@ -142,6 +155,7 @@ describe('KeyIndex', () => {
         const revision = random.pick([past, past, pair.compacted, pair.revision]);
         const [count] = pair.count(lo, hi, revision, random.pick([1, 7, 1_000]));
         expect(count).toBe(pair.expectedCount(lo, hi, revision));
+        expect(pair.walk(lo, hi, revision).live).toBe(count);
         pair.put(anyKey());
       }
       pair.compact(round % 2 === 1 ? pair.revision : past);
@@ -234,6 +248,20 @@ describe('KeyIndex', () => {
     expect(residentBytes(pair.index.footprint)).toBeLessThan(1.1 * before);
     pair.compact(main + 1);
     expect(pair.index.size).toBe(0);
+  });
+
+  it('a walk at a revision skips the keys that were deleted by then, and no others', () => {
+    const pair = new Pair();
+    const keys = Array.from({ length: 20_000 }, (_, n) => `lock/${100_000 + n}`);
+    for (const key of ['a', ...keys, 'z']) pair.put(key);
+    const full = pair.revision;
+    for (const key of keys) if (key !== 'lock/112345') pair.delete(key);
+    const { visited, live } = pair.walk('lock/', 'lock0', pair.revision);
+    expect(live).toBe(1);
+    expect(visited).toBeLessThan(400);
+    expect(pair.walk('lock/', 'lock0', pair.revision - 1).live).toBe(2);
+    expect(pair.walk('lock/', 'lock0', full).live).toBe(20_000);
+    expect(pair.walk('lock/101000', 'lock/102000', pair.revision).visited).toBe(0);
   });
 
   it('a walk stops at the end of its range, or when the visitor returns false', () => {

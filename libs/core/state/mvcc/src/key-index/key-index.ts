@@ -244,17 +244,24 @@ export class KeyIndex {
    * Visits up to `max` histories of `[from, end)` in key order, until `visit` returns false.
    * Returns the key to continue from, or null if the range is exhausted or `visit` stopped the
    * walk. The index may change between calls.
+   *
+   * It may skip the keys that were deleted by revision `since`. A lock leaves one for each acquisition.
    */
   walk(
     from: ByteString,
     end: ByteString | null,
     max: number,
     visit: (history: KeyHistory) => boolean,
+    since: Revision = -1,
   ): ByteString | null {
     if (end !== null && end <= from) return null;
     let leaf: Leaf | null = this.#leafOf(from);
     let left = max;
     for (let i = leaf.lowerBound(from); leaf !== null; leaf = leaf.next, i = 0) {
+      if (leaf.isEmptySince(since)) {
+        [leaf, i] = [leaf.nextLive(since) as Leaf | null, 0];
+        if (leaf === null || (end !== null && leaf.low >= end)) break;
+      }
       const isLast = end !== null && (leaf.next === null || leaf.next.low >= end);
       for (const to = isLast ? leaf.lowerBound(end) : leaf.slots.length; i < to; i++) {
         const history = leaf.history(i);

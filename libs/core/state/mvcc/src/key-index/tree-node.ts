@@ -52,12 +52,18 @@ export abstract class TreeNode {
       .concat(revision, count);
   }
 
-  /** Returns the next node on this level that has a live key. It skips whole subtrees. */
-  nextLive(): TreeNode | null {
-    for (let parent = this.parent; parent !== null; parent = parent.nextLive() as Branch | null) {
+  /** Reports whether no key of this node exists at `revision` or later. */
+  isEmptySince(revision: Revision): boolean {
+    return this.live === 0 && this.changedAt <= revision;
+  }
+
+  /** Returns the next node on this level that is not empty since `revision`. It skips whole subtrees. */
+  nextLive(revision: Revision = Infinity): TreeNode | null {
+    let { parent } = this;
+    for (; parent !== null; parent = parent.nextLive(revision) as Branch | null) {
       const { children } = parent;
       for (let i = children.indexOf(this) + 1; i < children.length; i++) {
-        if ((children[i] as TreeNode).live > 0) return children[i] as TreeNode;
+        if (!(children[i] as TreeNode).isEmptySince(revision)) return children[i] as TreeNode;
       }
     }
     return null;

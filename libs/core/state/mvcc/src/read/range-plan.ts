@@ -140,12 +140,14 @@ export class RangeSelection {
     }
     const end = range?.end ?? null;
     let uncollected: ByteString | null = null;
-    const next = index.walk(from, end, max, (history) => {
+    const visit = (history: KeyHistory): boolean => {
       // The tree's counts hold only for all keys and for complete revisions.
       if (this.collecting || glob !== null || this.#sub !== Infinity) this.visit(history);
       else uncollected = history.key;
       return uncollected === null;
-    });
+    };
+    const since = this.#sub === Infinity ? this.#revision : this.#revision - 1;
+    const next = index.walk(from, end, max, visit, since);
     if (uncollected === null) return next;
     const rest = index.count(uncollected, end, this.#revision, leavesMax);
     this.count += rest.count;

@@ -2,7 +2,7 @@
  * Runs a generator in slices. The generator charges its work to a `SliceBudget`, and yields a
  * `Wait` when it needs the next event-loop iteration or the result of a read.
  */
-import type { ByteString } from '@conclave/base';
+import type { ByteString, Revision } from '@conclave/base';
 import type { KeyHistory } from '../key-index/key-history.js';
 import type { RecordRevision } from '../records/record-store.js';
 import type { StoreState } from '../state.js';
@@ -75,13 +75,15 @@ export class SliceBudget {
     from: ByteString,
     end: ByteString | null,
     visit: (history: KeyHistory) => boolean,
+    since?: Revision,
   ): ByteString | null {
     let next: ByteString | null = null;
-    this.#state.index.walk(from, end, Number.MAX_SAFE_INTEGER, (history) => {
+    const spend = (history: KeyHistory): boolean => {
       if (this.left-- > 0) return visit(history);
       next = history.key;
       return false;
-    });
+    };
+    this.#state.index.walk(from, end, Number.MAX_SAFE_INTEGER, spend, since);
     this.left--;
     return next;
   }

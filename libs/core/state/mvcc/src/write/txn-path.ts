@@ -164,7 +164,7 @@ function* compareHolds(
   let from = isOneKey ? toByteString(compare.key) : (range?.key ?? null);
   while (holds && from !== null) {
     if (budget.isSpent) yield budget.pause();
-    if (range !== null) from = budget.walk(from, range.end, visit);
+    if (range !== null) from = budget.walk(from, range.end, visit, revision);
     else {
       // A lookup is cheaper than a walk, and most compares have one key.
       const history = state.index.get(from);
