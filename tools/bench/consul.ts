@@ -48,6 +48,7 @@ export async function withConsul<T>(
     bind_addr: '127.0.0.1',
     data_dir: path.join(directory, 'data'),
     disable_update_check: true,
+    limits: { http_max_conns_per_client: 10_000 },
     performance: { raft_multiplier: 1 },
     ports: { dns: -1, serf_wan: -1, http: -1, server, serf_lan: lan, [scheme]: port },
     ...(security && secured(security)),

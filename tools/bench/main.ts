@@ -10,6 +10,7 @@ import { flood } from './flood/main.js';
 import { follow } from './follow.js';
 import { hosts } from './hosts/main.js';
 import { http } from './http/main.js';
+import { interfaces } from './interfaces/main.js';
 import { get } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
 import { level } from './level.js';
@@ -36,5 +37,6 @@ runSubcommand('npm run bench --', {
   level,
   python,
   follow,
+  interfaces,
   get,
 });
