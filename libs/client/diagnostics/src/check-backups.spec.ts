@@ -52,6 +52,22 @@ test.each([
   );
 });
 
+test('an old backup is a warning while a member is down, and a recent one is not', () => {
+  const withBackupAt = (atMs: number): string[] => {
+    const facts: Partial<ClusterFacts> = {
+      members: [memberOf(1), { ...memberOf(2, DOWN), metrics: null }],
+      backup: { atMs, bytes: 1 },
+      nowMs: NOW_MS,
+      backupListings: { missing: [2n], files: 1 },
+    };
+    return checkBackups(facts as ClusterFacts).map(({ level, what }) => `${level} ${what}`);
+  };
+  expect(withBackupAt(NOW_MS - 2 * DAY_MS)).toEqual([
+    'warning the latest backup on the members that responded is 48 hours old',
+  ]);
+  expect(withBackupAt(NOW_MS - DAY_MS)).toEqual([]);
+});
+
 test.each([
   ['streaming', 'conclave_archive_lag_seconds 61', /^backup-behind: .* 61 seconds behind/],
   ['failing', 'conclave_archive_lag_seconds 5', /^backup-failing: .* 5 seconds behind/],
