@@ -61,6 +61,7 @@ const OUTSIDE_PROGRAMS = [
   'console/certificates',
   'console/cluster-activity',
   'console/commands',
+  'console/double-clicks',
   'console/failures',
   'console/history',
   'console/live',

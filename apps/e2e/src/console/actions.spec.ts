@@ -1,10 +1,10 @@
-/** A button acts on what is on the screen, once, and not after Cancel. Typed text is never lost. */
+/** A button acts on what is on the screen, and not after Cancel. Typed text is never lost. */
 import { join } from 'node:path';
 import { Client, prefix } from '@conclave/sdk';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { QuotaService } from '@conclave/wire';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { ConsolePage } from '../testing/console/console-page.js';
+import type { ConsolePage } from '../testing/console/console-page.js';
 import { Outbox } from '../testing/console/outbox.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { until } from '../testing/process.js';
@@ -38,8 +38,8 @@ beforeAll(async () => {
   await cluster.ready();
   await client.kv.put('time/late', 'undone');
   await fill();
-  page = await ConsolePage.open(member.clientUrl, 'history');
-  outbox = await Outbox.attach(page);
+  outbox = await Outbox.open(member.clientUrl, 'history');
+  page = outbox.page;
 });
 
 afterAll(async () => {
@@ -237,80 +237,6 @@ withBrowser('a quota has no trailing space, takes MB, and keeps its other limits
     { prefix: new TextEncoder().encode('quota/'), maxBytes: 500_000_000, maxKeys: 7 },
   ]);
 });
-
-withBrowser('on a phone, each dialog fits, and a double click acts once', async () => {
-  await page.browser.setView({ width: 390, isDark: false });
-  const confirm = async (button: string, method: string): Promise<void> => {
-    const before = await outbox.count(method);
-    const overflow = `((one) => one.scrollWidth - one.clientWidth)(document.querySelector('dialog'))`;
-    expect({ button, overflow: await page.browser.evaluate(overflow) }).toEqual({
-      button,
-      overflow: 0,
-    });
-    await page.doubleClick(button, () => page.waitForNoDialog());
-    await page.waitForNoDialog();
-    expect({ button, sent: (await outbox.count(method)) - before }).toEqual({ button, sent: 1 });
-  };
-  await page.goTo('keys?at=twice/a');
-  await page.click('New key');
-  await confirm('Create', 'KV/Txn');
-  await page.goTo('keys?key=twice/a');
-  for (const [verb, name] of [
-    ['Copy', 'twice/b'],
-    ['Move', 'twice/c'],
-  ] as const) {
-    await page.click(verb);
-    await page.fill('Destination key', name);
-    await confirm(verb, 'KV/Txn');
-  }
-  await page.click('Lease');
-  await confirm('Apply', 'KV/Txn');
-  await page.waitForText(/Version\s+2/);
-  await page.click('Delete');
-  await confirm('Delete', 'KV/Txn');
-  await page.goTo('history?key=twice/c');
-  await page.click('Restore key');
-  await confirm('Restore', 'KV/Txn');
-  const { revision } = await client.kv.put('twice/d', '');
-  await page.goTo('keys?at=twice/');
-  await page.click('Delete all');
-  await confirm('Delete 3 keys', 'KV/Txn');
-  await page.goTo(`history?at=twice/&from=${revision}`);
-  await page.click('Roll back to revision …');
-  await confirm('Roll back 3 keys', 'KV/Txn');
-  const { id } = await client.lease({ ttl: 600 });
-  await page.goTo('live?view=leases');
-  await page.click(`Revoke ${id.toString(16)}`);
-  await confirm('Revoke lease', 'LeaseRevoke');
-  await page.goTo('overview');
-  await page.click('Edit the quota of quota/');
-  await confirm('Save quota', 'Quota/Set');
-  await page.click('Remove the quota of quota/');
-  await confirm('Remove quota', 'Quota/Remove');
-  await page.goTo('members');
-  await addMember('m2');
-  await confirm('Add', 'MemberAdd');
-  await page.goTo('access');
-  await page.click('Add role');
-  await page.fill('Role name', 'none');
-  await confirm('Add', 'RoleAdd');
-  await page.browser.setView({ width: 1280, isDark: false });
-});
-
-withBrowser(
-  'the second click of a double click does not press the button that replaces the first',
-  async () => {
-    await edit('again', 'stored', 'typed');
-    await page.doubleClick('Save', () => page.waitForText('Saved at revision'));
-    await page.doubleClick('Delete', async () => {
-      await page.waitForText('Delete key');
-      await page.pointAt('Delete');
-    });
-    expect(await page.isEnabled('Delete')).toBe(true);
-    await page.click('Cancel');
-    expect(await client.kv.get('again')).toMatchObject({ version: 2 });
-  },
-);
 
 withBrowser(
   'a new role reaches an open page, and a notice does not reach the next user',

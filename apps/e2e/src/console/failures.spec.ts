@@ -1,4 +1,4 @@
-/** The console through a failover over TLS, and on a member that is running out of memory. */
+/** The console through a failover over TLS, during an outage, and on a member that is running out of memory. */
 import { Client, KvService } from '@conclave/sdk';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestCluster } from '../testing/cluster/cluster.js';
@@ -86,8 +86,9 @@ withBrowser('the Reclaim dialog outlasts the button that opened it', async () =>
   const client = new Client({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
   cleanups.push(() => client.close());
   for (let i = 0; i < 20; i++) await client.kv.put('large', 'x'.repeat(100_000));
-  const page = await open(cluster.members[0]?.clientUrl ?? '', 'overview');
-  const outbox = await Outbox.attach(page);
+  const outbox = await Outbox.open(cluster.members[0]?.clientUrl ?? '', 'overview');
+  const { page } = outbox;
+  cleanups.push(() => page.close());
   await page.click('Reclaim space');
   await client.kv.compact((await client.kv.put('small', '')).revision, { physical: true });
   await page.waitForText(/^(?![^]*Reclaim space)/);

@@ -38,11 +38,7 @@ async function giveFile(
 ): Promise<void> {
   const path = join(folder, name);
   writeFileSync(path, content);
-  const expression = `(document.querySelector('dialog[open]') ?? document).querySelector('input[type=file]')`;
-  await until('there is a field for a file', () => page.browser.evaluate(`!!${expression}`));
-  const { result } = await page.browser.command('Runtime.evaluate', { expression });
-  const { objectId } = result as { readonly objectId: string };
-  await page.browser.command('DOM.setFileInputFiles', { files: [path], objectId });
+  await page.selectFile(path);
 }
 
 /** Encodes a length-delimited protobuf field. */

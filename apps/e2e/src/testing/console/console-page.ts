@@ -48,10 +48,14 @@ export class ConsolePage {
     this.#url = url;
   }
 
-  /** `url` is that of a member or gateway. `at` is a console route, such as `keys?at=app/`. */
-  static async open(url: string, at = 'overview'): Promise<ConsolePage> {
+  /**
+   * `url` is that of a member or gateway. `at` is a console route, such as `keys?at=app/`. `source` is a
+   * script that runs before those of the page.
+   */
+  static async open(url: string, at = 'overview', source = ''): Promise<ConsolePage> {
     const browser = await Browser.open(null);
     await browser.command('Security.setIgnoreCertificateErrors', { ignore: true });
+    if (source !== '') await browser.command('Page.addScriptToEvaluateOnNewDocument', { source });
     const page = new ConsolePage(browser, `${url}/console/`);
     await browser.setView({ width: 1280, isDark: false });
     await browser.goTo(`${page.#url}#/${at}`);
@@ -148,16 +152,35 @@ export class ConsolePage {
     this.#pointer = await this.browser.evaluate('pointer');
   }
 
+  /** Presses and releases the button where the mouse is. `clickCount` is 2 within a double click. */
+  async clickMouse(clickCount = 1): Promise<void> {
+    for (const type of ['mousePressed', 'mouseReleased']) {
+      const event = { type, button: 'left', clickCount, ...this.#pointer };
+      await this.browser.command('Input.dispatchMouseEvent', event);
+    }
+  }
+
   /** Double-clicks with the mouse. `between` stands for what a fast page does between the clicks. */
   async doubleClick(name: string, between = (): Promise<void> => Promise.resolve()): Promise<void> {
     await this.pointAt(name);
-    for (const clickCount of [1, 2]) {
-      for (const type of ['mousePressed', 'mouseReleased']) {
-        const event = { type, button: 'left', clickCount, ...this.#pointer };
-        await this.browser.command('Input.dispatchMouseEvent', event);
-      }
-      if (clickCount === 1) await between();
-    }
+    await this.clickMouse();
+    await between();
+    await this.clickMouse(2);
+  }
+
+  /** Selects a file in the visible file input. */
+  async selectFile(path: string): Promise<void> {
+    const expression = `(document.querySelector('dialog[open]') ?? document).querySelector('input[type=file]')`;
+    await this.#until('there is a file input', () => this.browser.evaluate(`!!${expression}`));
+    const { result } = await this.browser.command('Runtime.evaluate', { expression });
+    const { objectId } = result as { readonly objectId: string };
+    await this.browser.command('DOM.setFileInputFiles', { files: [path], objectId });
+  }
+
+  /** Saves later downloads in `folder`. */
+  async downloadTo(folder: string): Promise<void> {
+    const settings = { behavior: 'allow', downloadPath: folder };
+    await this.browser.command('Page.setDownloadBehavior', settings);
   }
 
   #focusEditor(): Promise<void> {
