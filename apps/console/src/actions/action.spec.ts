@@ -69,6 +69,18 @@ test('sends no write before the cluster has responded', async () => {
   expect(link.calls).toMatchObject([{ path: READ, isCanceled: true }]);
 });
 
+test('sends nothing if the validation fails, or is canceled', async () => {
+  const link = new Connection();
+  const invalid = new Action(link, null).run(write, () => Promise.reject(new Error('invalid')));
+  await expect(invalid).rejects.toThrow('invalid');
+
+  const action = new Action(link, null);
+  const result = action.run(write, () => Promise.resolve()).catch((error: unknown) => error);
+  expect(await action.cancel()).toEqual({ type: 'unsent' });
+  expect(await result).toBeInstanceOf(Error);
+  expect(link.paths).toEqual([]);
+});
+
 test('reports that nothing was sent if the cluster does not respond', async () => {
   const { link, result } = start(write);
   await jest.advanceTimersByTimeAsync(5_000);

@@ -36,9 +36,9 @@ export class Action {
     return this.#channel.isWriting;
   }
 
-  /** Call this once. */
-  run<T>(task: ActionTask<T>): Promise<T> {
-    const result = this.#awaitQuorum()
+  /** Call this once. `validate` runs before the first request, so an outage does not hide its error. */
+  run<T>(task: ActionTask<T>, validate?: () => Promise<void>): Promise<T> {
+    const result = (validate?.().then(() => this.#awaitQuorum()) ?? this.#awaitQuorum())
       .then(() => task(this.#client, this.#cancellation.signal))
       .finally(() => this.#client.close());
     this.#result = result;

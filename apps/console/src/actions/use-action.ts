@@ -8,7 +8,10 @@ import { cancelAndReport } from './canceled-notice.js';
 export interface ActionRunner {
   readonly isBusy: boolean;
   /** Returns null if the action was canceled, or did not start because another is running. */
-  run<T>(task: ActionTask<T>): Promise<{ readonly value: T } | null>;
+  run<T>(
+    task: ActionTask<T>,
+    validate?: () => Promise<void>,
+  ): Promise<{ readonly value: T } | null>;
   /** `isByUser` is false if the action has only lost its dialog, so that a success is no surprise. */
   cancel(isByUser: boolean): void;
 }
@@ -23,12 +26,12 @@ export function useAction(title: string): ActionRunner {
   };
   return {
     isBusy: running.current !== null,
-    async run(task) {
+    async run(task, validate) {
       if (running.current !== null) return null;
       const action = createAction();
       setRunning(action);
       try {
-        const value = await action.run(task);
+        const value = await action.run(task, validate);
         return action.isCanceled ? null : { value };
       } catch (error) {
         if (action.isCanceled) return null;

@@ -96,3 +96,18 @@ withBrowser('the Reclaim dialog outlasts the button that opened it', async () =>
   await page.waitForNoDialog();
   expect(await outbox.count('Defragment')).toBe(1);
 });
+
+withBrowser('invalid JSON gets its syntax error while the cluster is unreachable', async () => {
+  const cluster = await TestCluster.start({ members: 1 });
+  cleanups.push(() => cluster.stop());
+  expect(await cluster.etcdctl(['put', 'config', '{"port":80}'])).toMatchObject({ code: 0 });
+  const outbox = await Outbox.open(cluster.members[0]?.clientUrl ?? '', 'keys?key=config');
+  const { page } = outbox;
+  cleanups.push(() => page.close());
+  await page.click('Edit');
+  await page.typeValue('{"port":');
+  await outbox.holdFrom('');
+  await page.click('Save');
+  await page.waitForText(/Value not saved|The request was not sent/);
+  expect(await page.text()).toContain('Invalid JSON');
+});

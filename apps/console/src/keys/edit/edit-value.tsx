@@ -138,11 +138,13 @@ async function saveDraft(
     notifySuccess('No changes to save');
     return { type: 'none' };
   }
-  const write = async (client: Client): Promise<void> => {
-    // The parser may have to be downloaded, and Cancel must cover that wait too.
+  // The parser may have to be downloaded, and Cancel must cover that wait too.
+  const validate = async (): Promise<void> => {
     const problem = skipsValidation ? null : await findSyntaxError(text, language);
     if (problem !== null)
       throw new InvalidSyntax(`Invalid ${LANGUAGE_NAMES[language]}: ${problem}`);
+  };
+  const write = async (client: Client): Promise<void> => {
     const done = await saveKey(client, { key: name, value, base, lease });
     if (!done.isSaved) throw new EditConflict(done.theirs);
     if (draft.text === text && draft.form === form) setDraft(name, null);
@@ -154,7 +156,7 @@ async function saveDraft(
     notifySuccess(`Saved at revision ${countText(done.revision)}`);
   };
   try {
-    await action.run(write);
+    await action.run(write, validate);
     return { type: 'none' };
   } catch (error) {
     if (error instanceof InvalidSyntax)
