@@ -1,5 +1,4 @@
 /** Reads a key's compacted versions from the continuous backup, and offers to restore them. */
-import { equalBytes } from '@conclave/base';
 import type { SeriesName } from '@conclave/diagnostics';
 import type { Client } from '@conclave/sdk';
 import { InsightService, type KeyValue } from '@conclave/wire';
@@ -11,7 +10,7 @@ import { QueryView } from '../components/query-view.js';
 import { ValueDiff } from '../components/value-diff.js';
 import { countText } from '../format/units.js';
 import { useQuery } from '../query.js';
-import { archivedKeys } from './rollback-prefix.js';
+import { archivedKey } from './rollback-prefix.js';
 
 interface BackupVersionsProps {
   readonly name: Uint8Array;
@@ -68,12 +67,7 @@ interface VersionProps extends Omit<BackupVersionsProps, 'retainedFrom'> {
 
 function Version({ name, revision, onRead, onRestore }: VersionProps): VNode {
   const query = useQuery(
-    async (client, signal) => {
-      for await (const kv of archivedKeys(client, { prefix: name, revision }, signal)) {
-        if (equalBytes(kv.key, name)) return { kv };
-      }
-      return { kv: null };
-    },
+    async (client, signal) => ({ kv: await archivedKey(client, { key: name, revision }, signal) }),
     [revision],
   );
   return (

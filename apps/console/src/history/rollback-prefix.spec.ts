@@ -1,8 +1,9 @@
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { type RollbackRules, leaseToUndo } from '@conclave/diff-export';
 import { Client, KvService, prefix } from '@conclave/sdk';
+import { ArchivePiece, KeyValue, RangeResponse, type ReadArchiveRequest } from '@conclave/wire';
 import { MemoryMember } from '../../../../libs/client/sdk/src/testing/memory-member.js';
-import { type RollbackPreview, previewRollback, rollBack } from './rollback-prefix.js';
+import { type RollbackPreview, archivedKey, previewRollback, rollBack } from './rollback-prefix.js';
 
 let member: MemoryMember;
 let client: Client;
@@ -125,4 +126,22 @@ test('leaves a key to the owner that has attached it to a lease since the revisi
     'app/former=old leased',
     'app/permanent=old',
   ]);
+});
+
+test.each([
+  ['a short value', ['app', 'app/a', 'app/b'], 60, true, 1],
+  ['a value in several chunks', ['app', 'app/a', 'app/b'], 250, true, 3],
+  ['a missing key', ['app/a', 'app/b'], 60, false, 1],
+  ['an empty prefix', [], 0, false, 1],
+])('reads %s from the backup without the later keys', async (_name, keys, size, exists, count) => {
+  const value = new Uint8Array(size).fill(7);
+  const kvs = keys.map((key) => KeyValue.create({ key: encodeUtf8(key), value }));
+  const extract = RangeResponse.encode(RangeResponse.create({ kvs }));
+  const request = jest.fn(async (_method: unknown, { offset }: ReadArchiveRequest) =>
+    ArchivePiece.create({ isReady: true, bytes: extract.subarray(offset, offset + 100) }),
+  );
+  const archive = { request } as unknown as Client;
+  const found = await archivedKey(archive, { key: encodeUtf8('app'), revision: 5 }, NEVER_ABORTED);
+  expect(found && [...found.value]).toEqual(exists ? [...value] : null);
+  expect(request).toHaveBeenCalledTimes(count);
 });

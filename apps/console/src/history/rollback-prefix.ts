@@ -1,5 +1,5 @@
 /** Previews and applies the rollback of a prefix from the cluster's history or its continuous backup. */
-import { concatBytes } from '@conclave/base';
+import { concatBytes, equalBytes } from '@conclave/base';
 import {
   type PlannedChange,
   type RollbackRules,
@@ -11,7 +11,7 @@ import {
   stepOf,
 } from '@conclave/diff-export';
 import { type Client, ClientError, KvService, LeaseService } from '@conclave/sdk';
-import { InsightService, type KeyValue, RangeResponse } from '@conclave/wire';
+import { InsightService, type KeyValue, RangeResponse, Reader } from '@conclave/wire';
 import {
   type Interruptible,
   type PrefixAtRevision,
@@ -131,23 +131,51 @@ async function* keysOf(
   }
 }
 
-/** Has a member restore the revision from the continuous backup, which can take minutes. */
-export async function* archivedKeys(
+async function* archivedKeys(
   client: Client,
-  { prefix, revision }: PrefixAtRevision,
+  source: PrefixAtRevision,
   signal: AbortSignal,
 ): AsyncGenerator<KeyValue, void> {
-  const pieces: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of archiveChunks(client, source, signal)) chunks.push(chunk);
+  yield* RangeResponse.decode(concatBytes(chunks)).kvs;
+}
+
+/** Reads one key from the continuous backup. It sorts first in its prefix, so the rest is not downloaded. */
+export async function archivedKey(
+  client: Pick<Client, 'request'>,
+  { key, revision }: { readonly key: Uint8Array; readonly revision: number },
+  signal: AbortSignal,
+): Promise<KeyValue | null> {
+  let bytes: Uint8Array = new Uint8Array(0);
+  for await (const chunk of archiveChunks(client, { prefix: key, revision }, signal)) {
+    bytes = concatBytes([bytes, chunk]);
+    // The response has no other field than `kvs`, so it starts with the tag and length of the first key.
+    const reader = new Reader(bytes, 0, bytes.length);
+    reader.tag();
+    const length = reader.uint32();
+    if (reader.pos + length > bytes.length) continue;
+    const [first] = RangeResponse.decode(bytes.subarray(0, reader.pos + length)).kvs;
+    return first !== undefined && equalBytes(first.key, key) ? first : null;
+  }
+  return null;
+}
+
+/** Has a member restore the revision from the continuous backup, which can take minutes. */
+async function* archiveChunks(
+  client: Pick<Client, 'request'>,
+  { prefix, revision }: PrefixAtRevision,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array, void> {
   for (let offset = 0, memberID = 0n; ;) {
     const request = { memberID, prefix, revision, offset };
     const piece = await client.request(InsightService.readArchive, request, { signal });
-    if (piece.isReady && piece.bytes.length === 0) break;
-    if (piece.isReady) pieces.push(piece.bytes);
+    if (piece.isReady && piece.bytes.length === 0) return;
+    if (piece.isReady) yield piece.bytes;
     else await new Promise((resolve) => setTimeout(resolve, ARCHIVE_POLL_MS));
     memberID = piece.memberID;
     offset += piece.bytes.length;
   }
-  yield* RangeResponse.decode(concatBytes(pieces)).kvs;
 }
 
 function emptySample<T>(): Sample<T> {
