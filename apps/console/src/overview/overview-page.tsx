@@ -328,7 +328,9 @@ function lastBackupText(
 ): string {
   if (isAdmin && listings === null) return 'unknown';
   const last = latestBackup(facts);
-  const found = last && `${agoText(last.atMs, facts.nowMs)}, ${formatBytes(last.bytes)}`;
+  // The metrics report when a file was written, but not whether it has failed a verification since.
+  const caveat = isAdmin ? '' : '; integrity unknown without the root role';
+  const found = last && `${agoText(last.atMs, facts.nowMs)}, ${formatBytes(last.bytes)}${caveat}`;
   const silent = facts.members.filter(
     ({ member, metrics }) => member.name !== '' && metrics === null,
   );

@@ -72,6 +72,25 @@ withBrowser(
   },
 );
 
+withBrowser(
+  'a user without the root role sees that the integrity of a backup is unknown',
+  async () => {
+    const { cluster, holder, name } = await startWithFile(1);
+    const page = await open(holder, 'backups');
+    fs.appendFileSync(join(backupDirectory(holder), name), 'damage');
+    await page.click('Verify the backup from …');
+    await page.waitForText('corrupt:');
+    for (const words of ['user add root:root', 'user grant-role root root', 'user add ann:ann']) {
+      expect(await cluster.etcdctl(words.split(' '))).toMatchObject({ code: 0 });
+    }
+    expect(await cluster.etcdctl(['auth', 'enable'])).toMatchObject({ code: 0 });
+    await page.logIn('ann', 'ann');
+    await page.goTo('overview');
+    await page.waitForText(/Last backup\s+(just now|.* ago), \d/);
+    expect(await page.text()).toMatch(/Last backup\s+.*; integrity unknown without the root role/);
+  },
+);
+
 withBrowser('the backups from before a restore are listed', async () => {
   const { cluster, holder, name } = await startWithFile(1);
   await holder.process.stop();
