@@ -1,4 +1,4 @@
-/** The console through a failover over TLS, during an outage, and on a member that is running out of memory. */
+/** The console through a failover over TLS, during an outage, and on a member with little memory. */
 import { Client, KvService } from '@conclave/sdk';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestCluster } from '../testing/cluster/cluster.js';
