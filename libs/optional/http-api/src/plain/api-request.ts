@@ -11,6 +11,7 @@ import type { PageReader } from './page-reader.js';
 import type { PlainLimits } from './plain-limits.js';
 import type { ReadQueue } from './read-queue.js';
 import type { RequestTarget } from './request-target.js';
+import type { SharedWaits } from './shared-waits.js';
 
 export interface ApiRequest {
   readonly message: IncomingMessage;
@@ -25,6 +26,7 @@ export interface ApiRequest {
   readonly bodies: BodyReader;
   readonly pages: PageReader;
   readonly gets: ReadQueue<RangeResponse>;
+  readonly waits: SharedWaits;
   readonly leases: KeyLeases;
   readonly encoder: EventEncoder;
 }

@@ -17,6 +17,12 @@ describe.each(SERVERS)('on a %s', (server) => {
   const reaches = (stream: EventStream, revision: number): Promise<void> =>
     bench.until(() => stream.events.some((e) => e.type === 'sync' && e.data.revision === revision));
   const watches = (): number => bench.calls.filter((call) => call === 'Watch').length;
+  /** A later read of the key `k` completes after the first reads of the open requests. */
+  const untilWaiting = async (requests: number): Promise<void> => {
+    await bench.until(() => bench.endpoints.callCount === requests);
+    await bench.send('GET /api/keys/k');
+    bench.links.advance(500);
+  };
 
   test('a stream sends the state, and then each revision as a whole', async () => {
     await start();
@@ -142,18 +148,41 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(bench.links.gateway.router.openCalls).toBe(0);
   });
 
-  test('readers who wait for the same change share a read', async () => {
+  test('readers who wait for the same change share a watch and a read', async () => {
     await start({ readsMax: 2 });
     const tag = { 'if-none-match': String(bench.put('k', '')) };
     const replies = Array.from({ length: 50 }, () => bench.begin('GET /api/keys/k?wait=300', tag));
-    await bench.until(() => watches() === replies.length);
-    bench.links.advance(500);
+    await untilWaiting(replies.length);
+    expect(watches()).toBe(1);
     bench.calls.length = 0;
     bench.put('k', 'new');
     expect((await bench.settle(Promise.all(replies))).map(({ text }) => text)).toEqual(
       Array(50).fill('new'),
     );
     expect(bench.calls).toEqual(['Range', 'Range', 'Range']);
+  });
+
+  test('a shared wait misses no change, outlives its first reader, and ends with its last', async () => {
+    await start();
+    const poll = ({ headers }: Reply, seconds: number, credentials = {}): Promise<Reply> => {
+      const after = String(headers['conclave-event-id']);
+      return bench.begin(`GET /api/keys/k?wait=${seconds}&after=${after}`, credentials);
+    };
+    const missing = await bench.send('GET /api/keys/k');
+    bench.put('k', 'old');
+    const old = await bench.send('GET /api/keys/k');
+    const polls = [poll(old, 1)];
+    await bench.until(() => watches() === 1);
+    polls.push(poll(old, 300), poll(old, 300, { authorization: 'Bearer another' }));
+    expect((await bench.settle(poll(missing, 300))).text).toBe('old');
+    expect((await bench.settle(polls.shift()!)).text).toBe('old');
+    await untilWaiting(2);
+    expect(watches()).toBeGreaterThanOrEqual(3);
+    bench.put('k', 'new');
+    const replies = await bench.settle(Promise.all(polls));
+    expect(replies.map(({ text }) => text)).toEqual(['new', 'new']);
+    expect((await bench.settle(poll(replies[0]!, 1))).text).toBe('new');
+    await bench.until(() => bench.links.gateway.router.openCalls === 0);
   });
 
   test('a read waits for a change after its event ID or ETag', async () => {

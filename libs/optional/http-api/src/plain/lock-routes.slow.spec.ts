@@ -313,10 +313,12 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(text).toBe('one');
     const known = { 'if-none-match': headers.etag! };
     const next = await waiting(follow, known);
-    const waiter = await waiting(`PUT ${url(B, '&wait=60&ttl=3000')}`);
+    // The waiter shares the follower's watch.
+    const waiter = bench.begin(`PUT ${url(B, '&wait=60&ttl=3000')}`);
+    await bench.until(() => bench.calls.includes('LeaseKeepAlive'));
     expect(await bench.outcome('GET /api/locks/job', known)).toBe('304');
     await send('DELETE', A);
-    await bench.settle(waiter.reply);
+    await bench.settle(waiter);
     expect((await bench.settle(next.reply)).text).toBe('127.0.0.1');
     expect((await bench.send(follow, known)).text).toBe('127.0.0.1');
   });

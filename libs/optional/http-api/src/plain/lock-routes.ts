@@ -14,7 +14,6 @@ import { KeySelection } from './key-selection.js';
 import { type Grant, LockQueue } from './lock-queue.js';
 import { TTL_SECONDS_MAX, WAIT_SECONDS_MAX } from './plain-limits.js';
 import { Preconditions, entityTag } from './preconditions.js';
-import { waitForChange } from './selection-watch.js';
 import { readBody } from './write-call.js';
 
 /** Longer than the lease ID that names a ticket of etcd's, and than a host name that two jobs might share. */
@@ -47,7 +46,7 @@ export async function acquireLock(request: ApiRequest): Promise<void> {
     requireTtl(waiter);
     const leftMs = endMs - performance.now();
     if (leftMs <= 0) throw lockHeld('repeat the request to keep waiting, or send DELETE to stop');
-    const changed = waitForChange(request, selectionOf(waiter), position, leftMs);
+    const changed = request.waits.forChange(request, selectionOf(waiter), position, leftMs);
     while (await isPendingAfter(changed, (1_000 * ttl) / RENEWALS_PER_TTL))
       await keepAlive(request, ticket, placeLost);
     if (exchange.isStopped) throw new ApiError('unavailable', 'the server is stopping');
@@ -126,7 +125,7 @@ export async function getLock(request: ApiRequest): Promise<void> {
     const isAwaited = conditions.ifNoneMatch === null ? holder === undefined : isKnown;
     const leftMs = endMs - performance.now();
     if (isAwaited && leftMs > 0 && !exchange.isStopped) {
-      await waitForChange(
+      await request.waits.forChange(
         request,
         holder ? selectionOf(holder) : queue.selection,
         position,

@@ -35,6 +35,7 @@ import {
 import { ReadQueue } from './read-queue.js';
 import { getKey, listKeys } from './read-routes.js';
 import { RequestTarget } from './request-target.js';
+import { SharedWaits } from './shared-waits.js';
 import { runTxn } from './txn-route.js';
 import { deleteKey, putKey, renewKey } from './write-routes.js';
 
@@ -143,6 +144,7 @@ class PlainApi {
   readonly #bodies: BodyReader;
   readonly #pages: PageReader;
   readonly #gets: ReadQueue<RangeResponse>;
+  readonly #waits = new SharedWaits();
   /** A request counts until its calls have ended, even if its client has disconnected. */
   #requests = 0;
   #subscriberBytes = 0;
@@ -221,6 +223,7 @@ class PlainApi {
         bodies: this.#bodies,
         pages: this.#pages,
         gets: this.#gets,
+        waits: this.#waits,
         leases: this.leases,
         encoder: this.encoder,
       });

@@ -13,7 +13,7 @@ import { KeySelection, positionOf } from './key-selection.js';
 import type { Page, PageStart } from './page-reader.js';
 import { PAGE_KEYS_MAX, WAIT_SECONDS_MAX } from './plain-limits.js';
 import { Preconditions, entityTag, preconditionFailed } from './preconditions.js';
-import { resumePosition, waitForChange } from './selection-watch.js';
+import { resumePosition } from './selection-watch.js';
 
 export function keyNotFound(): ApiError {
   return new ApiError('key-not-found', 'the key does not exist');
@@ -37,7 +37,7 @@ export async function getKey(request: ApiRequest): Promise<void> {
   let response = await read();
   const isUnchanged = !conditions.passesIfNoneMatch(response.kvs[0]?.modRevision ?? 0);
   if (seconds !== null && isUnchanged && !target.text('after')) {
-    await waitForChange(request, selection, positionOf(response), 1_000 * seconds);
+    await request.waits.forChange(request, selection, positionOf(response), 1_000 * seconds);
     response = await read();
   }
   const [entry] = response.kvs;
@@ -87,7 +87,7 @@ async function waitAfterEventId(
   seconds: number,
 ): Promise<void> {
   const from = await resumePosition(request, selection, request.target.text('after') ?? '');
-  if (from !== null) await waitForChange(request, selection, from, 1_000 * seconds);
+  if (from !== null) await request.waits.forChange(request, selection, from, 1_000 * seconds);
 }
 
 export const PAGE_TOKEN_PATTERN = /^(?:([0-9a-f-]+)\.([A-Za-z0-9_-]+))?$/;

@@ -1,5 +1,5 @@
 /**
- * The watch of one subscriber. It is an ordinary Watch call, so a gateway shares it with equal watches,
+ * The watch of one stream, or of equal waits. It is an ordinary Watch call, so a gateway shares it with equal watches,
  * resumes it on another member, and keeps a slow subscriber from delaying the others.
  */
 import { type ChunkedMessage, Status, unreachable } from '@conclave/base';
@@ -34,26 +34,7 @@ export function streamChanges(
   return watch.run().finally(() => exchange.listen(null));
 }
 
-/** Resolves as soon as a selection may differ from its state at `from`, or after `delayMs`. */
-export function waitForChange(
-  request: ApiRequest,
-  selection: KeySelection,
-  from: Position,
-  delayMs: number,
-): Promise<void> {
-  const { exchange } = request;
-  const watch = new SelectionWatch(request, selection, from, false);
-  const stop = (): void => watch.stop();
-  const timer = setTimeout(stop, delayMs);
-  exchange.listen({ stop, drained() {} });
-  return watch.run().finally(() => {
-    clearTimeout(timer);
-    stop();
-    exchange.listen(null);
-  });
-}
-
-class SelectionWatch implements ExchangeListener {
+export class SelectionWatch implements ExchangeListener {
   readonly #request: ApiRequest;
   readonly #selection: KeySelection;
   /** If false, the first change ends the watch. */

@@ -1,0 +1,73 @@
+/**
+ * Lets requests wait for a change. Those with the same selection and credentials share one watch, because
+ * creating and canceling it costs more than the rest of a long poll.
+ */
+import type { ApiRequest } from './api-request.js';
+import type { KeySelection, Position } from './key-selection.js';
+import { SelectionWatch } from './selection-watch.js';
+
+interface Waiter {
+  resolve(): void;
+  reject(error: unknown): void;
+}
+
+interface SharedWait {
+  readonly name: string;
+  /** The watch reports the first change after this revision. */
+  readonly revision: number;
+  readonly watch: SelectionWatch;
+  readonly waiters: Set<Waiter>;
+}
+
+export class SharedWaits {
+  /** The waits that can be joined. */
+  readonly #waits = new Map<string, SharedWait>();
+
+  /**
+   * Resolves as soon as a selection may differ from its state at `from`, or after `delayMs`. The caller must
+   * have logged in.
+   */
+  forChange(
+    request: ApiRequest,
+    selection: KeySelection,
+    from: Position,
+    delayMs: number,
+  ): Promise<void> {
+    const { exchange } = request;
+    if (exchange.isStopped) return Promise.resolve();
+    const wait = this.#find(request, selection, from);
+    let waiter: Waiter;
+    let timer: NodeJS.Timeout;
+    return new Promise<void>((resolve, reject) => {
+      wait.waiters.add((waiter = { resolve, reject }));
+      timer = setTimeout(resolve, delayMs);
+      exchange.listen({ stop: resolve, drained() {} });
+    }).finally(() => {
+      clearTimeout(timer);
+      exchange.listen(null);
+      wait.waiters.delete(waiter);
+      if (wait.waiters.size === 0) this.#close(wait);
+    });
+  }
+
+  #find(request: ApiRequest, selection: KeySelection, from: Position): SharedWait {
+    const name = `${from.clusterId} ${from.raftTerm} ${request.caller.credentials}${selection.name}`;
+    const open = this.#waits.get(name);
+    // A watch that has started later could have missed this request's change.
+    if (open !== undefined && open.revision <= from.revision) return open;
+    const watch = new SelectionWatch(request, selection, from, false);
+    const wait = { name, revision: from.revision, watch, waiters: new Set<Waiter>() };
+    this.#waits.set(name, wait);
+    watch.run().then(
+      () => this.#close(wait).forEach(({ resolve }) => resolve()),
+      (error: unknown) => this.#close(wait).forEach(({ reject }) => reject(error)),
+    );
+    return wait;
+  }
+
+  #close(wait: SharedWait): Set<Waiter> {
+    if (this.#waits.get(wait.name) === wait) this.#waits.delete(wait.name);
+    wait.watch.stop();
+    return wait.waiters;
+  }
+}
