@@ -162,22 +162,37 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(bench.calls).toEqual(['Range', 'Range', 'Range']);
   });
 
+  test('a poll at the event ID of a waiting one makes no call before the change', async () => {
+    await start();
+    bench.put('k', 'old');
+    const after = String((await bench.send('GET /api/keys/k')).headers['conclave-event-id']);
+    const poll = (headers = {}) => bench.begin(`GET /api/keys/k?wait=300&after=${after}`, headers);
+    const polls = [poll()];
+    await bench.until(() => watches() === 1);
+    bench.calls.length = 0;
+    polls.push(poll(), poll(), poll({ authorization: 'Bearer another' }));
+    await bench.until(() => bench.endpoints.callCount === 4 && watches() > 0);
+    expect(bench.calls).toEqual(['Range', 'Watch']);
+    bench.put('k', 'new');
+    const replies = await bench.settle(Promise.all(polls));
+    expect(replies.map(({ text }) => text)).toEqual(Array(4).fill('new'));
+  });
+
   test('a shared wait misses no change, outlives its first reader, and ends with its last', async () => {
     await start();
-    const poll = ({ headers }: Reply, seconds: number, credentials = {}): Promise<Reply> => {
+    const poll = ({ headers }: Reply, seconds: number): Promise<Reply> => {
       const after = String(headers['conclave-event-id']);
-      return bench.begin(`GET /api/keys/k?wait=${seconds}&after=${after}`, credentials);
+      return bench.begin(`GET /api/keys/k?wait=${seconds}&after=${after}`);
     };
     const missing = await bench.send('GET /api/keys/k');
     bench.put('k', 'old');
     const old = await bench.send('GET /api/keys/k');
     const polls = [poll(old, 1)];
     await bench.until(() => watches() === 1);
-    polls.push(poll(old, 300), poll(old, 300, { authorization: 'Bearer another' }));
+    polls.push(poll(old, 300), poll(old, 300));
     expect((await bench.settle(poll(missing, 300))).text).toBe('old');
     expect((await bench.settle(polls.shift()!)).text).toBe('old');
     await untilWaiting(2);
-    expect(watches()).toBeGreaterThanOrEqual(3);
     bench.put('k', 'new');
     const replies = await bench.settle(Promise.all(polls));
     expect(replies.map(({ text }) => text)).toEqual(['new', 'new']);

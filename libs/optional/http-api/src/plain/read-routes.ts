@@ -86,8 +86,13 @@ async function waitAfterEventId(
   selection: KeySelection,
   seconds: number,
 ): Promise<void> {
-  const from = await resumePosition(request, selection, request.target.text('after') ?? '');
-  if (from !== null) await request.waits.forChange(request, selection, from, 1_000 * seconds);
+  const { target, caller, waits } = request;
+  const eventId = target.text('after') ?? '';
+  await caller.login();
+  const from =
+    waits.awaited(caller, selection, eventId) ??
+    (await resumePosition(request, selection, eventId));
+  if (from !== null) await waits.forChange(request, selection, from, 1_000 * seconds);
 }
 
 export const PAGE_TOKEN_PATTERN = /^(?:([0-9a-f-]+)\.([A-Za-z0-9_-]+))?$/;

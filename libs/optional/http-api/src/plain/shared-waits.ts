@@ -2,6 +2,7 @@
  * Lets requests wait for a change. Those with the same selection and credentials share one watch, because
  * creating and canceling it costs more than the rest of a long poll.
  */
+import type { ApiCaller } from './api-caller.js';
 import type { ApiRequest } from './api-request.js';
 import type { KeySelection, Position } from './key-selection.js';
 import { SelectionWatch } from './selection-watch.js';
@@ -13,20 +14,30 @@ interface Waiter {
 
 interface SharedWait {
   readonly name: string;
-  /** The watch reports the first change after this revision. */
-  readonly revision: number;
+  /** The watch reports the first change after this. */
+  readonly from: Position;
   readonly watch: SelectionWatch;
   readonly waiters: Set<Waiter>;
 }
 
+/** Reports whether a watch from `start` sees every change after `from`. */
+function covers(start: Position, from: Position): boolean {
+  const isSameTerm = start.clusterId === from.clusterId && start.raftTerm === from.raftTerm;
+  return isSameTerm && start.revision <= from.revision;
+}
+
+/** Callers must have logged in. */
 export class SharedWaits {
   /** The waits that can be joined. */
   readonly #waits = new Map<string, SharedWait>();
 
-  /**
-   * Resolves as soon as a selection may differ from its state at `from`, or after `delayMs`. The caller must
-   * have logged in.
-   */
+  /** Returns the position of an event ID if others wait at it, so that it needs no validation. */
+  awaited(caller: ApiCaller, selection: KeySelection, eventId: string): Position | null {
+    const from = this.#waits.get(caller.credentials + selection.name)?.from;
+    return from !== undefined && selection.eventId(from) === eventId ? from : null;
+  }
+
+  /** Resolves as soon as a selection may differ from its state at `from`, or after `delayMs`. */
   forChange(
     request: ApiRequest,
     selection: KeySelection,
@@ -51,12 +62,11 @@ export class SharedWaits {
   }
 
   #find(request: ApiRequest, selection: KeySelection, from: Position): SharedWait {
-    const name = `${from.clusterId} ${from.raftTerm} ${request.caller.credentials}${selection.name}`;
+    const name = request.caller.credentials + selection.name;
     const open = this.#waits.get(name);
-    // A watch that has started later could have missed this request's change.
-    if (open !== undefined && open.revision <= from.revision) return open;
+    if (open !== undefined && covers(open.from, from)) return open;
     const watch = new SelectionWatch(request, selection, from, false);
-    const wait = { name, revision: from.revision, watch, waiters: new Set<Waiter>() };
+    const wait = { name, from, watch, waiters: new Set<Waiter>() };
     this.#waits.set(name, wait);
     watch.run().then(
       () => this.#close(wait).forEach(({ resolve }) => resolve()),
