@@ -162,8 +162,11 @@ describe.each(SERVERS)('on a %s', (server) => {
     expect(bench.calls).toEqual(['Range', 'Range', 'Range']);
   });
 
-  test('a poll at the event ID of a waiting one makes no call before the change', async () => {
-    await start();
+  test.each([
+    [Infinity, 1],
+    [0, 3],
+  ])('if a read vouches for %d ms, of three later polls %d read', async (validatedMs, reads) => {
+    await start({ validatedMs });
     bench.put('k', 'old');
     const after = String((await bench.send('GET /api/keys/k')).headers['conclave-event-id']);
     const poll = (headers = {}) => bench.begin(`GET /api/keys/k?wait=300&after=${after}`, headers);
@@ -172,7 +175,7 @@ describe.each(SERVERS)('on a %s', (server) => {
     bench.calls.length = 0;
     polls.push(poll(), poll(), poll({ authorization: 'Bearer another' }));
     await bench.until(() => bench.endpoints.callCount === 4 && watches() > 0);
-    expect(bench.calls).toEqual(['Range', 'Watch']);
+    expect(bench.calls.toSorted()).toEqual([...Array(reads).fill('Range'), 'Watch']);
     bench.put('k', 'new');
     const replies = await bench.settle(Promise.all(polls));
     expect(replies.map(({ text }) => text)).toEqual(Array(4).fill('new'));

@@ -33,6 +33,8 @@ export interface PlainLimits extends BodyLimits {
   readonly pageBytes: number;
   /** The concurrent reads of pages, and those of each key. */
   readonly readsMax: number;
+  /** For this long, the read of a long poll also vouches for equal polls, although a token may expire. */
+  readonly validatedMs: number;
   /** A write whose client has disconnected is canceled at this age, when it is probably still queued. */
   readonly writeGraceMs: number;
   /** How long the lease of a failed write is retained for a repetition. */
@@ -60,6 +62,7 @@ export function plainLimits(messageBytesMax: number, requestTimeoutMs: number): 
     subscriberBytesMax: SUBSCRIBER_BYTES_MAX,
     pageBytes: 512 * KIB,
     readsMax: 32,
+    validatedMs: 1_000,
     writeGraceMs: 750,
     cleanupDelayMs: 30_000,
     cleanupsMax: 1_024,

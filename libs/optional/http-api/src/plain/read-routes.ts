@@ -90,7 +90,7 @@ async function waitAfterEventId(
   const eventId = target.text('after') ?? '';
   await caller.login();
   const from =
-    waits.awaited(caller, selection, eventId) ??
+    waits.awaited(request, selection, eventId) ??
     (await resumePosition(request, selection, eventId));
   if (from !== null) await waits.forChange(request, selection, from, 1_000 * seconds);
 }

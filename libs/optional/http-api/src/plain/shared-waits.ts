@@ -2,7 +2,6 @@
  * Lets requests wait for a change. Those with the same selection and credentials share one watch, because
  * creating and canceling it costs more than the rest of a long poll.
  */
-import type { ApiCaller } from './api-caller.js';
 import type { ApiRequest } from './api-request.js';
 import type { KeySelection, Position } from './key-selection.js';
 import { SelectionWatch } from './selection-watch.js';
@@ -16,6 +15,7 @@ interface SharedWait {
   readonly name: string;
   /** The watch reports the first change after this. */
   readonly from: Position;
+  readonly startMs: number;
   readonly watch: SelectionWatch;
   readonly waiters: Set<Waiter>;
 }
@@ -31,10 +31,12 @@ export class SharedWaits {
   /** The waits that can be joined. */
   readonly #waits = new Map<string, SharedWait>();
 
-  /** Returns the position of an event ID if others wait at it, so that it needs no validation. */
-  awaited(caller: ApiCaller, selection: KeySelection, eventId: string): Position | null {
-    const from = this.#waits.get(caller.credentials + selection.name)?.from;
-    return from !== undefined && selection.eventId(from) === eventId ? from : null;
+  /** Returns the position of an event ID if an equal request has just validated it and its credentials. */
+  awaited(request: ApiRequest, selection: KeySelection, eventId: string): Position | null {
+    const wait = this.#waits.get(request.caller.credentials + selection.name);
+    if (wait === undefined || performance.now() - wait.startMs >= request.limits.validatedMs)
+      return null;
+    return selection.eventId(wait.from) === eventId ? wait.from : null;
   }
 
   /** Resolves as soon as a selection may differ from its state at `from`, or after `delayMs`. */
@@ -66,7 +68,7 @@ export class SharedWaits {
     const open = this.#waits.get(name);
     if (open !== undefined && covers(open.from, from)) return open;
     const watch = new SelectionWatch(request, selection, from, false);
-    const wait = { name, from, watch, waiters: new Set<Waiter>() };
+    const wait = { name, from, startMs: performance.now(), watch, waiters: new Set<Waiter>() };
     this.#waits.set(name, wait);
     watch.run().then(
       () => this.#close(wait).forEach(({ resolve }) => resolve()),
