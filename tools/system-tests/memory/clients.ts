@@ -115,9 +115,14 @@ export class LoadClient {
   }
 
   /** Sends an HTTP/1.1 request, and discards the body of a successful response. */
-  http(method: string, path: string, body: Uint8Array | string = ''): Promise<void> {
+  http(
+    method: string,
+    path: string,
+    body: Uint8Array | string = '',
+    given: Readonly<Record<string, string>> = {},
+  ): Promise<void> {
     const isForm = path.startsWith('/v2/');
-    const headers = isForm ? { 'content-type': 'application/x-www-form-urlencoded' } : {};
+    const headers = isForm ? { 'content-type': 'application/x-www-form-urlencoded' } : given;
     return withDeadline(this.deadlineMs, async (signal) => {
       const sent = request(this.url + path, { method, headers, signal, agent: this.#agent });
       // A refusal can arrive before the body has been sent, and the rest of it can then fail.

@@ -137,6 +137,22 @@ const WRITES: Record<string, Phase> = {
   ),
   'puts-http': bursts(1, (client, i) => client.http('PUT', `/api/keys/put/${i}`, LARGE)),
   'puts-json': postsOf('/v3/kv/put', (i) => toJson({ key: bytesOf(`put/${i}`), value: LARGE })),
+  // The length of these bodies is unknown, and they wait for a login.
+  'puts-chunked': {
+    needsAuth: true,
+    run(load) {
+      const json = bytesOf(toJson({ key: bytesOf('put/json'), value: LARGE }));
+      const headers = {
+        authorization: `Basic ${btoa('root:root')}`,
+        'transfer-encoding': 'chunked',
+      };
+      return burst(load, 1, (client, i) =>
+        i % 2 === 0
+          ? client.http('POST', '/v3/kv/put', json, headers)
+          : client.http('PUT', `/api/keys/put/${i}`, LARGE, headers),
+      );
+    },
+  },
   // Members hold v2 values in memory, so all clients write one key.
   'puts-v2': {
     async run(load) {

@@ -43,9 +43,10 @@ test.each([
 );
 
 test.each([
-  [10, ['turn', 'handled']],
-  [200_000, ['handled', 'turn']],
-])('a queued request whose chunked body of %d bytes arrives later: %j', async (bytes, expected) => {
+  [10, 'later', ['turn', 'handled']],
+  [20_000, 'at once', ['handled', 'turn']],
+  [200_000, 'later', ['handled', 'turn']],
+])('a queued request whose chunked %d bytes arrive %s: %j', async (bytes, when, expected) => {
   const events: string[] = [];
   const input = createInputScheduler(NO_PROBE);
   const queued = new Promise<InputTask>((resolve) => {
@@ -64,10 +65,13 @@ test.each([
   const server = createServer((socket) => http.accept(socket)).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  client.write('PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n');
-  const task = await queued;
   const response = once(client, 'data');
-  client.write(`${bytes.toString(16)}\r\n${'v'.repeat(bytes)}\r\n0\r\n\r\n`);
+  const body = `${bytes.toString(16)}\r\n${'v'.repeat(bytes)}\r\n0\r\n\r\n`;
+  const [first, rest] = when === 'later' ? ['', body] : [body, ''];
+  client.write(`PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n${first}`);
+  const task = await queued;
+  await new Promise(setImmediate);
+  client.write(rest);
   if (bytes > 10) await response;
   events.push('turn');
   expect(task.hasLeft()).toBe(false);

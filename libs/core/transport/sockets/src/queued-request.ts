@@ -1,5 +1,6 @@
 /** An HTTP/1.1 request in the input queue. */
 import type { IncomingMessage } from 'node:http';
+import { SMALL_REQUEST_BYTES } from '@conclave/base';
 import type { InputTask } from '@conclave/overload';
 
 export class QueuedRequest implements InputTask {
@@ -13,13 +14,14 @@ export class QueuedRequest implements InputTask {
   }
 
   /**
-   * Starts the request ahead of its turn if a body of unknown length turns out to be large. node:http pauses
-   * the socket when the request's buffer is full.
+   * Starts the request ahead of its turn if a body of unknown length turns out to be large: by the part that
+   * has arrived with its headers, or because node:http pauses the socket when the request's buffer is full.
    */
   startIfLarge(): void {
     const { headers, socket } = this.#request;
     if (!('transfer-encoding' in headers)) return;
     const run = (): void => this.run();
+    setImmediate(() => this.#request.readableLength > SMALL_REQUEST_BYTES && run());
     socket.once('pause', run);
     this.#request.once('close', () => socket.off('pause', run));
   }

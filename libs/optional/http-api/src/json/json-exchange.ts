@@ -13,6 +13,7 @@ import type { Readable } from 'node:stream';
 import {
   type CallHandler,
   type RequestHeaders,
+  SMALL_REQUEST_BYTES,
   type ServerCall,
   type ServerCallEvents,
   Status,
@@ -69,6 +70,7 @@ export class JsonExchange implements ServerCall, TicketHolder {
   /** The size of the request's only message, if it is known. */
   #length: number | null = null;
   #awaitsMemory = false;
+  #awaitsLogin = false;
   #hasPassword = false;
   #isPaused = false;
   #isHalfClosed = false;
@@ -105,7 +107,7 @@ export class JsonExchange implements ServerCall, TicketHolder {
     return this.#output.bytes;
   }
 
-  /** The body is read once `login` has succeeded. It takes its memory at once, because its start has arrived. */
+  /** The body takes its memory at once, because its start has arrived, but is parsed only after `login`. */
   start(login: Promise<LoginResult> | null, length: number | null): void {
     // A longer body is refused when the limit has been read.
     this.#length = length === null ? null : Math.min(length, this.#host.limits.bodyBytesMax);
@@ -118,10 +120,8 @@ export class JsonExchange implements ServerCall, TicketHolder {
     if (timeoutMs !== null) {
       this.#deadline = setTimeout(() => this.#timerFired(), timerMs(timeoutMs));
     }
-    if (login !== null) {
-      this.pauseInput();
-      void login.then((result) => this.#onLogin(result));
-    }
+    this.#awaitsLogin = login !== null;
+    void login?.then((result) => this.#onLogin(result));
     this.#startReading();
   }
 
@@ -131,7 +131,8 @@ export class JsonExchange implements ServerCall, TicketHolder {
     const metadata = new Map(this.headers.metadata).set('authorization', login.token);
     this.headers = { ...this.headers, metadata };
     this.#hasPassword = true;
-    this.resumeInput();
+    this.#awaitsLogin = false;
+    this.#continue();
   }
 
   #startReading(): void {
@@ -171,6 +172,11 @@ export class JsonExchange implements ServerCall, TicketHolder {
   #read(): void {
     const { descriptor, request } = this.#method;
     while (this.#state !== 'over' && !this.#isPaused && !this.#isHalfClosed && this.#admit()) {
+      if (this.#awaitsLogin) {
+        // The ticket now covers a large body, even if its length is unknown.
+        if (this.#body.heldBytes > SMALL_REQUEST_BYTES) this.#request.pause();
+        return;
+      }
       const result = this.#body.next(request);
       switch (result.type) {
         case 'more':

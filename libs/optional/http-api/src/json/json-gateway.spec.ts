@@ -3,6 +3,7 @@ import { type IncomingMessage, type Server, createServer, request } from 'node:h
 import { type AddressInfo, connect } from 'node:net';
 import {
   type CallHandler,
+  SMALL_REQUEST_BYTES,
   type ServerCall,
   type ServerCallEvents,
   Status,
@@ -351,17 +352,23 @@ test('cancels the handler when the client disconnects', async () => {
   expect(gateway.callCount).toBe(0);
 });
 
-test('a request takes its memory while it waits for a login, and is read only afterward', async () => {
-  const admits = jest.fn(() => true);
+test.each([
+  ['known', {}],
+  ['unknown', { 'transfer-encoding': 'chunked' }],
+])('a body of %s length takes its memory during the login, and waits', async (_, headers) => {
+  const admits = jest.fn((_received: number) => true);
   const account = {
     ...UNCOUNTED_REQUESTS.account(),
     ticket: () => ({ ...UNCOUNTED_TICKET, admits }),
   };
   await start({}, { isPlentiful: false, account: () => account });
-  const body = JSON.stringify({ key: 'YQ==', value: 'A'.repeat(100_000) });
-  const reply = post('/v3/kv/put', body, { authorization: 'Basic YTpi' });
-  await until(() => handler.calls.length > 0);
-  expect(admits.mock.calls).toEqual([[0, body.length]]);
+  const body = JSON.stringify({ key: 'YQ==', value: 'A'.repeat(800_000) });
+  const reply = post('/v3/kv/put', body, { ...headers, authorization: 'Basic YTpi' });
+  const received = (): number => admits.mock.lastCall?.[0] ?? 0;
+  await until(() => received() > SMALL_REQUEST_BYTES);
+  await post('/v3/unknown', '');
+  expect(received()).toBeLessThan(100_000);
+  expect(handler.calls).toHaveLength(1);
   handler.onMessage = (call) => {
     call.send(PutResponse.encode(PutResponse.create()));
     call.end(Status.OK, '');
