@@ -87,6 +87,7 @@ test("repeats a batch that is rejected because of other clients' deletes", async
 test('keeps the history if no key matches', async () => {
   await put(['a']);
   const { compactRevision } = member.machine.store;
-  expect(await del()).toEqual({ code: 0, out: '0\n', batches: [] });
+  const out = expect.stringMatching(/^0\nNo key matched, .* conclavectl compaction 2\n$/);
+  expect(await del()).toEqual({ code: 0, out, batches: [] });
   expect(member.machine.store.compactRevision).toBe(compactRevision);
 });

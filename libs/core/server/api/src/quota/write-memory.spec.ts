@@ -101,6 +101,13 @@ test('refuses a range delete that does not fit, also in a transaction', () => {
   expect(bench.status(TXN, { success: times(3, () => remove(keys(0, 19_000))) })).toBe(OK);
 });
 
+test('refuses a range delete that does not fit into the heap, and accepts its parts', () => {
+  const bench = filled(new Bench(), Infinity);
+  limit(bench, Infinity, bench.replica.machine.footprint.heapBytes + 72 * 20_000);
+  expect(bench.status(DELETE, keys(0, 30_000))).toMatch(/^3 conclave: .*--batch-and-compact/);
+  bench.ok(DELETE, keys(0, 4_000));
+});
+
 test('a large delete holds its memory until it has been applied', () => {
   const bench = filled(new Bench(), 72 * 20_000);
   const { requests } = bench.api.ledger;

@@ -101,7 +101,9 @@ export class WriteMemory {
     if (ranges.length === 0) return true;
     const counted = this.#count(ranges);
     const keys = counted.reduce((sum, { count }) => sum + count, 0);
-    const freeBytes = this.#ledger.free.totalBytes;
+    // The keys of the last delete outlast a compaction. If they filled the heap, no write could follow it.
+    const { totalBytes, heapBytes } = this.#ledger.free;
+    const freeBytes = Math.min(totalBytes, heapBytes);
     const countedBytesMin = Math.max(COUNTED_HEAP_BYTES_MIN, UNCOUNTED_DELETE_SHARE * freeBytes);
     if (keys * deletedKeyBytes(machine.store.index.keyLengthMax, 1) < countedBytesMin) return true;
     const { keyLength, bytesPerKey } = this.#sample(counted, keys);
