@@ -16,8 +16,9 @@ export const MEMORY_LIMIT_FLAG = [
   'memory-limit',
   'string',
   '',
-  'Memory from which the caches and the heap are sized, such as 512MiB or 4GiB. Defaults to ' +
-    "the container's memory limit, or else to a share of the machine's memory.",
+  'Memory from which the caches and queues are sized, such as 512MiB or 4GiB. It does not limit ' +
+    "the stored data or the heap. Defaults to the container's memory limit, or else to a share " +
+    "of the machine's memory.",
 ] as const;
 
 const LIMIT_BYTES_MIN = 128 * 2 ** 20;
