@@ -1,7 +1,8 @@
 /** Form controls, which pass their new value instead of an event to their callbacks, and form helpers. */
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
-import { route, updateParams } from '../route.js';
+import { useEffect, useState } from 'preact/hooks';
+import { route, routeHref, updateParams } from '../route.js';
+import { useCommitOnClick } from './commit-on-click.js';
 import { useDebounced } from './hooks.js';
 
 export interface SelectProps<T extends string> {
@@ -102,7 +103,8 @@ export function Field({ label, onInput, isSecret = false, hint, ...rest }: Field
   );
 }
 
-// An input that commits its value on blur or Enter. Uncommitted text survives rendering.
+// An input that commits its value on blur or Enter. Uncommitted text survives rendering, but not
+// navigation.
 
 interface CommitInputProps {
   readonly type: 'search' | 'number';
@@ -116,19 +118,34 @@ interface CommitInputProps {
 
 export function CommitInput({ type, value, onCommit, ...rest }: CommitInputProps): VNode {
   const [typed, setTyped] = useState<string | null>(null);
+  const href = currentHref();
+  useEffect(() => setTyped(null), [href]);
+  useCommitOnClick(typed !== null);
+  const commit = (): void => {
+    // The browser also fires `blur` when a navigation removes the field.
+    if (typed === null || currentHref() !== href) return;
+    setTyped(null);
+    onCommit(typed);
+  };
   const all = {
     ...rest,
     value: typed ?? value,
     onInput: (event: { readonly currentTarget: HTMLInputElement }) => {
       setTyped(event.currentTarget.value);
     },
-    onChange: (event: { readonly currentTarget: HTMLInputElement }) => {
-      setTyped(null);
-      onCommit(event.currentTarget.value);
+    onChange: commit,
+    // The browser omits `change` if the text is the same as before the first edit.
+    onBlur: commit,
+    onKeyDown: (event: KeyboardEvent) => {
+      if (event.key === 'Enter' && !event.isComposing) commit();
     },
   };
   if (type === 'number') return <input type="number" {...all} />;
   return <input type="search" autocapitalize="none" spellcheck={false} {...all} />;
+}
+
+function currentHref(): string {
+  return routeHref(route.value.page, route.value.params);
 }
 
 // A debounced search field, bound to the `find` URL parameter.

@@ -1,10 +1,10 @@
 /** Selects the revision at which keys are shown, and stores it in the `rev` URL parameter. */
 import { InsightService, type MomentsResponse } from '@conclave/wire';
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import { agoText, countText, timeText } from '../format/units.js';
 import { type QueryState, useQuery } from '../query.js';
 import { routeRevision, updateParams } from '../route.js';
+import { CommitInput } from './controls.js';
 import { useDebounced } from './hooks.js';
 import { Icon } from './layout.js';
 import {
@@ -49,13 +49,20 @@ interface TimelineProps {
 }
 
 function SelectedRevision({ timeline, revision }: TimelineProps): VNode {
+  const newest = timeline.moments[timeline.moments.length - 1] as Moment;
   return (
     <div class="row">
       <Icon name="time" />
       {revision === 0 ? <strong>Latest</strong> : <RevisionTime revision={revision} />}
       <label class="revision">
         <span class="muted">revision</span>
-        <RevisionInput timeline={timeline} revision={revision} />
+        <CommitInput
+          type="number"
+          min={timeline.moments[0]?.revision ?? 1}
+          max={newest.revision}
+          value={String(revision === 0 ? newest.revision : revision)}
+          onCommit={(rev) => updateParams({ rev })}
+        />
       </label>
       {revision !== 0 && (
         <button type="button" class="small" onClick={() => updateParams({ rev: '' })}>
@@ -63,29 +70,6 @@ function SelectedRevision({ timeline, revision }: TimelineProps): VNode {
         </button>
       )}
     </div>
-  );
-}
-
-/**
- * Selects a revision on each keystroke. On blur, the page would change between the press and the release
- * of the mouse button, and the click would miss its target.
- */
-function RevisionInput({ timeline: { moments }, revision }: TimelineProps): VNode {
-  const [typed, setTyped] = useState<string | null>(null);
-  const newest = moments.at(-1) as Moment;
-  return (
-    <input
-      type="number"
-      min={moments[0]?.revision ?? 1}
-      max={newest.revision}
-      value={typed ?? String(revision === 0 ? newest.revision : revision)}
-      onInput={({ currentTarget: { value } }) => {
-        setTyped(value);
-        updateParams({ rev: value }, typed === null ? 'push' : 'replace');
-      }}
-      onChange={() => setTyped(null)}
-      onBlur={() => setTyped(null)}
-    />
   );
 }
 

@@ -156,7 +156,7 @@ function Rows({ of, where }: { readonly of: ChangeFeedState; readonly where: str
         />
         <Rate log={feed.log} />
       </header>
-      {rows.length === 0 && failure === null && (
+      {feed.log.count === 0 && failure === null && (
         <p class="muted nothing">{isStarted ? `No changes yet. Watching ${where}.` : ''}</p>
       )}
       <ol>
@@ -198,11 +198,11 @@ interface WatchStatusProps {
 function WatchStatus({ feed, isStarted, hasEnded, hasLeader }: WatchStatusProps): VNode {
   if (hasEnded) return <strong>Stopped</strong>;
   if (!hasLeader && !feed.isPaused) return <strong class="muted">Waiting for a leader…</strong>;
-  if (!isStarted) return <strong class="muted">Connecting…</strong>;
   if (!feed.isPaused) {
+    // Pause stays while connecting, because a click on it can commit a filter, which starts a new watch.
     return (
       <div class="row">
-        <strong class="on">Watching</strong>
+        <strong class={isStarted ? 'on' : 'muted'}>{isStarted ? 'Watching' : 'Connecting…'}</strong>
         <button class="small" onClick={() => feed.pause()}>
           Pause
         </button>

@@ -67,6 +67,17 @@ async function edit(key: string, stored: string, typed: string): Promise<void> {
   await page.typeValue(typed);
 }
 
+/** Replaces the text of a field, one keystroke at a time. */
+async function typeInto(field: string, text: string): Promise<void> {
+  await page.fill(field, '');
+  await page.browser.press(...text.split(''));
+}
+
+async function clickWithMouse(button: string): Promise<void> {
+  await page.pointAt(button);
+  await page.clickMouse();
+}
+
 async function addMember(name: string): Promise<void> {
   await page.click('Add member');
   await page.fill('Name', name);
@@ -98,6 +109,57 @@ withBrowser('Roll back uses the prefix and the revision that were only typed', a
   await page.waitForText('Rolled back: 1 key restored');
   expect(await textOf('typed/a')).toBe('old');
   expect(await textOf('time/early')).toBe('new');
+});
+
+withBrowser('a typed revision applies only with the next click, which acts on it', async () => {
+  const { revision } = await client.kv.put('digits/a', '');
+  await client.kv.put('digits/b', '');
+  const hash = (): Promise<string> => page.browser.evaluate('location.hash');
+  await page.goTo('keys?at=digits/');
+  await typeInto('revision', String(revision));
+  expect(await hash()).toBe('#/keys?at=digits/');
+  await clickWithMouse('Export');
+  await page.waitForText(
+    `exports 1 key with prefix digits/ at revision ${revision.toLocaleString('en')}`,
+  );
+  await page.click('Cancel');
+
+  await typeInto('revision', '7');
+  await page.browser.evaluate('history.back()');
+  await page.waitForText('Delete all');
+  expect(await hash()).toBe('#/keys?at=digits/');
+  expect(await page.browser.evaluate(`document.querySelector('.revision input').value`)).not.toBe(
+    '7',
+  );
+
+  // A past revision does not have this button.
+  await typeInto('revision', String(revision));
+  await clickWithMouse('Delete all');
+  await page.waitForText('Back to latest');
+  expect(await page.text()).not.toContain('Delete all keys');
+
+  await page.goTo('history');
+  await page.waitForText('Compare revisions');
+  await page.goTo('keys');
+  await page.waitForText('Delete all');
+  await typeInto('revision', '7');
+  await page.browser.evaluate('history.back()');
+  await page.waitForText('Compare revisions');
+  expect(await hash()).toBe('#/history');
+});
+
+withBrowser('Pause and Resume act on the watch of a filter that was only typed', async () => {
+  const { revision } = await client.kv.put('paused/a', '');
+  await client.kv.put('paused/b', '');
+  await page.goTo('live?at=paused/');
+  await page.waitForText('Watching');
+  await typeInto('Start revision', String(revision));
+  await clickWithMouse('Pause');
+  await page.waitForText(/Paused\s+Resume\s+2 new changes/);
+  expect(await page.text()).not.toContain('No changes yet');
+  await typeInto('Prefix or glob', 'paused/b');
+  await clickWithMouse('Resume');
+  await page.waitForText(/Watching[^]*1 total\s+\S+\s+created\s+paused\/b/);
 });
 
 withBrowser('Export and Delete all cover a prefix search, and warn about a pattern', async () => {

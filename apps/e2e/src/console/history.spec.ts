@@ -119,17 +119,3 @@ withBrowser(
     await page.close();
   },
 );
-
-withBrowser('the first click after a revision was typed acts on that revision', async () => {
-  const { header } = JSON.parse(await as('ann', 'put app/typed/a 1 -w json'));
-  await as('ann', 'put app/typed/b 1');
-  const page = await ConsolePage.open(pageUrl, 'keys?at=app/typed/');
-  await page.logIn('ann', 'ann');
-  await page.fill('revision', String(header.revision));
-  await page.pointAt('Export');
-  await page.clickMouse();
-  await page.waitForText(
-    `This exports 1 key with prefix app/typed/ at revision ${header.revision}`,
-  );
-  await page.close();
-});
