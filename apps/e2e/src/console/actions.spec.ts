@@ -301,6 +301,21 @@ withBrowser('a quota has no trailing space, takes MB, and keeps its other limits
 });
 
 withBrowser(
+  'the second click of a double click does not press the button that replaces the first',
+  async () => {
+    await edit('again', 'stored', 'typed');
+    await page.doubleClick('Save', () => page.waitForText('Saved at revision'));
+    await page.doubleClick('Delete', async () => {
+      await page.waitForText('Delete key');
+      await page.pointAt('Delete');
+    });
+    expect(await page.isEnabled('Delete')).toBe(true);
+    await page.click('Cancel');
+    expect(await client.kv.get('again')).toMatchObject({ version: 2 });
+  },
+);
+
+withBrowser(
   'a new role reaches an open page, and a notice does not reach the next user',
   async () => {
     await client.kv.put('team/plan', '');

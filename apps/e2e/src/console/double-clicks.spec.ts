@@ -145,7 +145,7 @@ withBrowser('Export and Import', async () => {
   expect(files()).toHaveLength(1);
 });
 
-withBrowser('Save, Save anyway, and a button that replaces the one that was clicked', async () => {
+withBrowser('Save and Save anyway', async () => {
   await start();
   const saved = (): Promise<void> => page.waitForText(/Version\s+2/);
   await edit('invalid', '{"a":1}', '{"a":');
@@ -153,13 +153,6 @@ withBrowser('Save, Save anyway, and a button that replaces the one that was clic
   await actsOnce('Save anyway', ['KV/Txn'], saved);
   await edit('again', 'stored', 'typed');
   await actsOnce('Save', ['KV/Txn'], saved);
-  await page.doubleClick('Delete', async () => {
-    await page.waitForText('Delete key');
-    await page.pointAt('Delete');
-  });
-  expect(await page.isEnabled('Delete')).toBe(true);
-  await page.click('Cancel');
-  expect(await client.kv.get('again')).toMatchObject({ version: 2 });
 });
 
 withBrowser('the dialogs of quotas and storage, and the buttons of backups', async () => {
