@@ -94,6 +94,8 @@ withBrowser('the dialogs of keys, history and leases', async () => {
   await start();
   await page.goTo('keys?at=twice/a');
   await page.click('New key');
+  // The dialog grows when its editor has loaded.
+  await page.typeValue('value');
   await confirm('Create', 'KV/Txn');
   for (const [verb, name] of [
     ['Copy', 'twice/b'],
