@@ -2,6 +2,7 @@
 import { decodeUtf8, shellWord } from '@conclave/base';
 import {
   type PlannedChange,
+  type RollbackRules,
   SKIP_REASON_TEXTS,
   differenceKind,
   leaseToUndo,
@@ -166,8 +167,7 @@ export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialog
           typeof value === 'string' ? (
             <CommandAdvice
               reason={value}
-              at={at}
-              revision={revision}
+              command={rollbackCommand({ at, revision }, rules)}
               readBackup={() => setUsesBackup(true)}
             />
           ) : (
@@ -179,14 +179,22 @@ export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialog
   );
 }
 
-interface AdviceProps extends RollbackTarget {
+function rollbackCommand({ at, revision }: RollbackTarget, rules: RollbackRules): string {
+  return [
+    `conclavectl rollback ${shellWord(decodeUtf8(paramToKey(at)))} --to-revision ${revision}`,
+    ...(rules.keepNew ? ['--keep-new'] : []),
+    ...(rules.deleteLeased === 'all' ? ['--delete-leased all'] : []),
+    ...(rules.restoreExpired ? ['--restore-expired'] : []),
+  ].join(' ');
+}
+
+interface AdviceProps {
+  readonly command: string;
   readonly reason: 'compacted' | 'too-large';
   readonly readBackup: () => void;
 }
 
-function CommandAdvice({ reason, at, revision, readBackup }: AdviceProps): VNode {
-  const keys = shellWord(decodeUtf8(paramToKey(at)));
-  const command = `conclavectl rollback ${keys} --to-revision ${revision}`;
+function CommandAdvice({ reason, command, readBackup }: AdviceProps): VNode {
   return reason === 'compacted' ? (
     <div class="stack">
       <Notice

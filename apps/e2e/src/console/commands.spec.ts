@@ -168,7 +168,8 @@ withBrowser(
     const { revision } = await client.kv.put("it's/a", 'good');
     const at = encodeURIComponent("it's/");
     await fillPrefix(client, "it's/", 100_001);
-    await page.goTo(`keys?at=${at}`);
+    const later = await client.kv.put("it's/later", '');
+    await page.goTo(`keys?at=${at}&rev=${later.revision - 1}`);
     await page.click('Export');
     await succeeds(await typed('conclavectl export '));
     const exported = fs.readFileSync(join(cluster.directory, 'keys.jsonl'), 'utf8');
@@ -182,10 +183,15 @@ withBrowser(
     await page.click('Cancel');
 
     await client.kv.put("it's/a", 'bad');
+    await client.kv.put("it's/new", '');
     await system.compact();
     await page.click('Roll back to revision …');
+    for (const option of ['Keep keys …', 'Also roll back …', 'Restore keys …'])
+      await page.click(option);
     await succeeds(await typed('--from BACKUP_URL', ' --yes', { BACKUP_URL: system.url }));
     expect((await client.kv.get("it's/a"))?.text()).toBe('good');
+    expect(await client.kv.get("it's/new")).not.toBeNull();
+    expect(await page.command('--from')).toContain('--delete-leased all --restore-expired');
   },
 );
 

@@ -137,6 +137,7 @@ export function ExportKeys({ at, pattern, onClose }: PrefixDialogProps): VNode {
     [at, revision],
   );
   const name = decodeStrictUtf8(start);
+  const revisionFlag = revision === 0 ? '' : ` --rev ${revision}`;
   const [progress, setProgress] = useState(0);
 
   const run: DialogAction = async (client, signal) => {
@@ -172,7 +173,7 @@ export function ExportKeys({ at, pattern, onClose }: PrefixDialogProps): VNode {
       {(query.value?.count ?? 0) > MANY_KEYS && name !== null && (
         <>
           <p class="muted">For an export of this size, use the command line:</p>
-          <Command>{`conclavectl export ${shellQuote(name)} --prefix > keys.jsonl`}</Command>
+          <Command>{`conclavectl export ${shellQuote(name)} --prefix${revisionFlag} > keys.jsonl`}</Command>
         </>
       )}
     </Dialog>
