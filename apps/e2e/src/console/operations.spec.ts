@@ -104,16 +104,28 @@ const PAGES = [
   ['slow', 'No data from some members'],
 ] as const;
 
+/** Runs in the page. Saves its text if any render shows both "No leader" and "Healthy". */
+const RECORD_CONTRADICTION = `new MutationObserver(() => {
+  const text = document.body.textContent;
+  if (text.includes('No leader') && text.includes('Healthy')) globalThis.contradiction = text;
+}).observe(document.body, { subtree: true, childList: true, characterData: true })`;
+
 withBrowser(
   'without a quorum, pages show the last known state, also through a gateway',
   async () => {
     const opened = await ConsolePage.open(url, 'live');
     await opened.waitForText('Watching');
+    const overview = await ConsolePage.open(url);
+    await overview.waitForText('Healthy');
+    await overview.browser.evaluate(RECORD_CONTRADICTION);
     const stopped = cluster.members.slice(1);
     for (const member of stopped) await member.process.stop();
     // This request is sent before the member notices the loss.
     await opened.goTo('access');
     await opened.waitForText(/No leader: showing the last known state[^]*deployers/);
+    await overview.waitForText(/No leader: showing[^]*Critical/);
+    expect(await overview.browser.evaluate('globalThis.contradiction')).toBeUndefined();
+    await overview.close();
     const fresh = await ConsolePage.open(cluster.gateways[0]?.clientUrl ?? '', 'keys');
     for (const page of [opened, fresh]) {
       for (const [at, text] of PAGES) {
