@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../../apps/e2e/src/testing/ports.js';
+import { installClientTools } from '../../ci/python-client.js';
 import {
   type Options,
   UsageError,
@@ -27,6 +28,7 @@ import { resetPeakMemory, residentMib } from '../resource-usage.js';
 import { type Figures, OURS, type ResultsFile } from '../results.js';
 import { signProxyCertificate } from '../service/deployment.js';
 import { MECHANISMS, buildWithout } from './ablations.js';
+import { holdClientLocks } from './client-locks.js';
 import { CpuLimit } from './cpu-limit.js';
 import { reportsOverload } from './doctor.js';
 import { requireHaproxy, startHaproxy } from './haproxy.js';
@@ -67,6 +69,7 @@ const FLAGS = {
   timeoutSeconds: [2, 'Deadline of an attempt'],
   hiddenTimeouts: [false, 'gRPC clients cancel at their deadline, but do not send it'],
   leaseTtl: [10, 'TTL of the leases, in seconds'],
+  clientLocks: [0, 'Locks that the Python and the Go client each hold during a step, without TLS'],
   label: [OURS, 'The name of the Conclave build in the results'],
   logs: ['', 'Save the last 1 MB of the output of each server in this directory'],
   ...STORE_FLAGS,
@@ -104,6 +107,8 @@ async function measure(options: StormOptions, file: ResultsFile): Promise<string
   if (options.senders > services)
     throw new UsageError(`--senders must be at most ${services}, got ${options.senders}`);
   if (scenarios.some(({ hasHaproxy }) => hasHaproxy)) requireHaproxy();
+  if (options.clientLocks > 0 && !installClientTools())
+    throw new Error("could not install the Python client's libraries");
   const { without, node } = options;
   const programs = programsOf(
     without ? { ...options, node: buildWithout(without, node) } : options,
@@ -252,6 +257,7 @@ async function* steps(
   for (const multiple of multiples.flatMap((one) => Array<number>(runs).fill(one))) {
     const { leader, term } = await cluster.leadership();
     const transfers = countTransfers(cluster);
+    const lostLocks = await holdClientLocks(cluster, options.clientLocks, options.leaseTtl);
     pids().forEach(resetPeakMemory);
     const recoveryStart = hasRestart ? RESTART_SHARE * stepSeconds : stepSeconds;
     const step = { capacity, multiple, seconds: stepSeconds, recoverySeconds, recoveryStart };
@@ -269,6 +275,7 @@ async function* steps(
       Promise.all([run('step', step), diagnose(), hasRestart ? restart() : null]),
     );
     const figures: Figures = { capacity, offered: null, served: null, ...measured, ...diagnosis };
+    Object.assign(figures, lostLocks());
     figures['peakMib'] = Math.max(...pids().map((pid) => residentMib(pid, 'VmHWM')));
     try {
       cluster.assertRunning();
