@@ -125,7 +125,7 @@ export function CommitInput({ type, value, onCommit, ...rest }: CommitInputProps
     // The browser also fires `blur` when a navigation removes the field.
     if (typed === null || currentHref() !== href) return;
     setTyped(null);
-    onCommit(typed);
+    if (typed !== value) onCommit(typed);
   };
   const all = {
     ...rest,

@@ -58,7 +58,7 @@ function PrefixHistoryPage({ at }: { readonly at: string }): VNode {
       description="View the change history of a key, or compare two revisions."
       actions={
         <a class="button" href={routeHref('keys', { at, rev })}>
-          {revision === 0 ? 'Browse keys' : 'Browse keys at this revision'}
+          Browse keys
         </a>
       }
     >
@@ -146,6 +146,7 @@ export function Comparison(): VNode {
       <div class="stack">
         <ComparisonForm
           fields={fields}
+          isValid={typed.from === undefined || parseRevision(typed.from) !== null}
           span={typed.from === undefined ? span : ''}
           onInput={(changes) => setTyped({ ...typed, ...changes })}
           onSubmit={(newSpan) => {
@@ -188,13 +189,16 @@ function ListScope(props: {
 
 interface ComparisonFormProps {
   readonly fields: Required<TypedFields>;
+  /** Also true while the range is loading, which the click on Compare may itself have caused. */
+  readonly isValid: boolean;
   readonly span: string;
   readonly onInput: (changes: TypedFields) => void;
   /** Called even if the parameters are unchanged. `span` is set if the user clicked a time range. */
   readonly onSubmit: (span?: string) => void;
 }
 
-function ComparisonForm({ fields, span, onInput, onSubmit }: ComparisonFormProps): VNode {
+function ComparisonForm(props: ComparisonFormProps): VNode {
+  const { fields, isValid, span, onInput, onSubmit } = props;
   return (
     <form
       class="row question"
@@ -216,7 +220,7 @@ function ComparisonForm({ fields, span, onInput, onSubmit }: ComparisonFormProps
         value={fields.from}
         onInput={(from) => onInput({ from })}
       />
-      <button disabled={parseRevision(fields.from) === null}>Compare</button>
+      <button disabled={!isValid}>Compare</button>
       <fieldset class="spans">
         <legend>
           {routeRevision() === 0 ? 'Time range' : 'Time range before the selected revision'}

@@ -148,6 +148,33 @@ withBrowser('a typed revision applies only with the next click, which acts on it
   expect(await hash()).toBe('#/history');
 });
 
+withBrowser('in History, the click after a typed revision acts on it too', async () => {
+  const { revision } = await client.kv.put('compared/a', '');
+  await client.kv.put('compared/b', '');
+  const params = async (): Promise<object> => {
+    const hash = await page.browser.evaluate<string>('location.hash');
+    return Object.fromEntries(new URLSearchParams(hash.split('?')[1]));
+  };
+  await page.goTo('history');
+  await page.waitForText('Roll back to revision');
+  await page.fill('Key prefix', 'compared/');
+  await page.browser.evaluate(`document.querySelector('.revision input').select()`);
+  await page.browser.press(...String(revision).split(''));
+  await clickWithMouse('Compare');
+  await page.waitForText('This list ends at revision');
+  expect(await params()).toMatchObject({ at: 'compared/', rev: String(revision) });
+});
+
+withBrowser('an edit of the revision that is undone selects none', async () => {
+  await page.goTo('keys?at=undone/');
+  await page.waitForText('Latest');
+  await page.browser.evaluate(`document.querySelector('.revision input').focus()`);
+  await page.browser.press('7', 'Backspace');
+  await clickWithMouse('New key');
+  await page.click('Cancel');
+  expect(await page.browser.evaluate('location.hash')).toBe('#/keys?at=undone/');
+});
+
 withBrowser('Pause and Resume act on the watch of a filter that was only typed', async () => {
   const { revision } = await client.kv.put('paused/a', '');
   await client.kv.put('paused/b', '');

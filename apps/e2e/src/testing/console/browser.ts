@@ -8,6 +8,7 @@ import { Chromium, type DevToolsMessage, type Fields } from './chromium.js';
 const START_MS = 60_000;
 
 const KEY_CODES: Readonly<Record<string, number>> = {
+  Backspace: 8,
   Tab: 9,
   Enter: 13,
   Escape: 27,
