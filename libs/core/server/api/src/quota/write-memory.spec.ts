@@ -101,11 +101,19 @@ test('refuses a range delete that does not fit, also in a transaction', () => {
   expect(bench.status(TXN, { success: times(3, () => remove(keys(0, 19_000))) })).toBe(OK);
 });
 
-test('refuses a range delete that does not fit into the heap, and accepts its parts', () => {
+test.each([
+  [0.9, /^3 conclave: .*--batch-and-compact/],
+  [0.4, /^0 $/],
+])('with keys in %d of the heap, a delete above the free heap gets %s', (share, status) => {
   const bench = filled(new Bench(), Infinity);
-  limit(bench, Infinity, bench.replica.machine.footprint.heapBytes + 72 * 20_000);
-  expect(bench.status(DELETE, keys(0, 30_000))).toMatch(/^3 conclave: .*--batch-and-compact/);
+  const { heapBytes } = bench.replica.machine.footprint;
+  const { options, ledger } = limit(bench, Infinity, heapBytes + 72 * 20_000).api.context;
+  const state = { heapBytes: heapBytes / share, totalBytes: Infinity };
+  const plan = { ...options.memoryHost.plan(), state };
+  options.memoryHost.plan = () => plan;
+  ledger.refreshPlan();
   bench.ok(DELETE, keys(0, 4_000));
+  expect(bench.status(DELETE, keys(0, 30_000))).toMatch(status);
 });
 
 test('a large delete holds its memory until it has been applied', () => {

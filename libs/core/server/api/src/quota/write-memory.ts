@@ -44,6 +44,8 @@ const SMALL_DELETES_SHARE = 1 / 4;
 const SMALL_DELETES_BYTES_MIN = 8 * 2 ** 20;
 /** A delete that needs less than this part of what is free is not examined or counted. */
 const UNCOUNTED_DELETE_SHARE = 1 / 1_024;
+/** Below this part of the heap for stored data, the keys of a delete cannot keep the member full. */
+const FILLED_HEAP_SHARE = 1 / 2;
 
 /** Its quoted values, the event, two forms of the response, its row, and three copies in RocksDB. */
 const EVENT_COPIES = 8;
@@ -101,9 +103,7 @@ export class WriteMemory {
     if (ranges.length === 0) return true;
     const counted = this.#count(ranges);
     const keys = counted.reduce((sum, { count }) => sum + count, 0);
-    // The keys of the last delete outlast a compaction. If they filled the heap, no write could follow it.
-    const { totalBytes, heapBytes } = this.#ledger.free;
-    const freeBytes = Math.min(totalBytes, heapBytes);
+    const freeBytes = this.#freeForDeletes;
     const countedBytesMin = Math.max(COUNTED_HEAP_BYTES_MIN, UNCOUNTED_DELETE_SHARE * freeBytes);
     if (keys * deletedKeyBytes(machine.store.index.keyLengthMax, 1) < countedBytesMin) return true;
     const { keyLength, bytesPerKey } = this.#sample(counted, keys);
@@ -178,6 +178,14 @@ export class WriteMemory {
       return this.#ledger.setAside(bytes);
     call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
     return null;
+  }
+
+  /** The keys of the last delete outlast a compaction. If they filled the heap, no write could follow it. */
+  get #freeForDeletes(): number {
+    const { totalBytes, heapBytes } = this.#ledger.free;
+    const stored = { heapBytes: this.#machine.footprint.heapBytes, nativeBytes: 0 };
+    const fillsHeap = this.#ledger.stateShare(stored) > FILLED_HEAP_SHARE;
+    return fillsHeap ? Math.min(totalBytes, heapBytes) : totalBytes;
   }
 
   /** Returns the parts of the ranges that have keys, without overlaps. */
