@@ -30,14 +30,10 @@ export const delCommand = etcdctlCommand({
       // The delay is useful only if a person sees the warning.
       if (process.stderr.isTTY) await new Promise((resolve) => setTimeout(resolve, GRACE_MS));
     }
-    const response = await (isBatched
-      ? deleteInBatches(endpoints, request)
-      : endpoints.request(KvService.deleteRange, request));
-    printer.show(DeleteRangeResponse, response);
-    if (isBatched && response.deleted === 0) {
-      const command = `conclavectl compaction ${response.header?.revision ?? 0}`;
-      err.print(`No key matched, so the history was kept. To delete it, run: ${command}`);
-    }
+    const response = isBatched
+      ? deleteInBatches(endpoints, request, (text) => err.print(text))
+      : endpoints.request(KvService.deleteRange, request);
+    printer.show(DeleteRangeResponse, await response);
   },
 });
 

@@ -87,7 +87,7 @@ test("repeats a batch that is rejected because of other clients' deletes", async
 test('keeps the history if no key matches', async () => {
   await put(['a']);
   const { compactRevision } = member.machine.store;
-  const out = expect.stringMatching(/^0\nNo key matched, .* conclavectl compaction 2\n$/);
+  const out = expect.stringMatching(/^No key matched, .* conclavectl compaction 2\n0\n$/);
   expect(await del()).toEqual({ code: 0, out, batches: [] });
   expect(member.machine.store.compactRevision).toBe(compactRevision);
 });

@@ -27,10 +27,11 @@ const BUSY_TRIES = 150;
 
 type Requester = Pick<Endpoints, 'request'>;
 
-/** Returns the response to the last delete, with the number of all deleted keys. */
+/** Returns the response to the last delete, with the number of all deleted keys. `note` prints a line. */
 export async function deleteInBatches(
   endpoints: Requester,
   { key, rangeEnd }: KeyRange,
+  note: (text: string) => void,
 ): Promise<DeleteRangeResponse> {
   let total = DeleteRangeResponse.create({});
   for (let batches = 0, limit = FIRST_PAGE_KEYS; ; batches++) {
@@ -38,7 +39,10 @@ export async function deleteInBatches(
     const batch = nextBatch(page.kvs.map((kv) => kv.key));
     const [first, last] = [batch[0], batch.at(-1)];
     if (first === undefined || last === undefined) {
-      if (batches > 0) await compact(endpoints, page.header?.revision ?? 0);
+      const revision = page.header?.revision ?? 0;
+      const advice = `To delete it, run: conclavectl compaction ${revision}`;
+      if (batches > 0) await compact(endpoints, revision);
+      else note(`No key matched, so the history was kept. ${advice}`);
       return { ...total, header: total.header ?? page.header };
     }
     // The first compaction also stops a user without permission for it, before any key is deleted.
