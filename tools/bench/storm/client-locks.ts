@@ -1,4 +1,5 @@
 /** Locks that the real Python and Go clients hold during a storm, with their own timeouts and retries. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Driver, driverCommand } from '../../../apps/e2e/src/testing/conformance/driver.js';
 import type { Cluster } from '../cluster.js';
 import type { Figures } from '../results.js';
@@ -23,6 +24,8 @@ export async function holdClientLocks(
       return { driver, locks };
     }),
   );
+  // The first renewal opens a connection, which a service that is already running would have.
+  if (count > 0) await sleep(400 * ttl);
   return () => {
     const figures: Figures = {};
     for (const { driver, locks } of holders) {
