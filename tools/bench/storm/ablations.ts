@@ -22,7 +22,6 @@ const ABLATIONS: Readonly<Record<string, readonly [after: string, code: string]>
   'read-queue': unpaced('read'),
   'request-queue': unpaced('request'),
   'connection-queue': unpaced('tls|http'),
-  'renewals-first': ['#isRenewalLate() {', 'return false;'],
   suspension: ['suspend(connection, calls) {', 'return;'],
   'suspension-by-share': ['runner.exceedsShare', '?.none'],
   'skip-canceled': ['resetsIn(chunk) {', 'return new Set();'],

@@ -20,12 +20,6 @@ const WAIT_MS = 300;
  * are late.
  */
 const DEFERRED_MS = { tls: 4, http1: 0.25, http2: 0.25, request: 0.1, read: 0 } as const;
-/** A higher value leaves a renewal too little of its timeout. A lower one is normal at a busy gateway. */
-const LATE_RENEWAL_MS = 400;
-/** An exempt request that has taken longer than this is a stream, or has a slow client. */
-const STREAM_MS = 3_000;
-/** A storm counts for this long after the kernel's last drop, as long as the overload is reported. */
-const STORM_MS = 5_000;
 
 export interface InputTask {
   /** A read returns the number of its calls. */
@@ -51,9 +45,6 @@ export class InputScheduler {
   /** New connections and HTTP/1.1 requests, each of which may need a connection. */
   readonly #connections: RequestScheduler;
   readonly #reads: RequestScheduler;
-  /** The start times of the exempt HTTP requests in progress, oldest first. */
-  readonly #exempt = new Map<object, number>();
-  #droppedMs = Number.NEGATIVE_INFINITY;
   #isPollScheduled = false;
   readonly #runner: RequestRunner<QueuedTask> = {
     start: (queued) => {
@@ -67,9 +58,7 @@ export class InputScheduler {
       if (hasLeft) task.drop();
       return hasLeft;
     },
-    // A renewal takes about twenty iterations. While one is late, each starts only one other HTTP task.
-    deferredMs: ({ queue, deferredMs }) =>
-      queue === this.#connections && this.#isRenewalLate() ? Infinity : deferredMs,
+    deferredMs: ({ deferredMs }) => deferredMs,
   };
 
   constructor(ports: InputPorts) {
@@ -98,7 +87,6 @@ export class InputScheduler {
 
   /** Reports that the kernel drops new connections. */
   reportDrops(): void {
-    this.#droppedMs = this.nowMs;
     this.#connections.report.failed('dropped new connections');
     this.#schedulePoll();
   }
@@ -132,25 +120,6 @@ export class InputScheduler {
     );
     this.#schedulePoll();
     return queued.ticket !== null;
-  }
-
-  /** Reports the start of an exempt HTTP request. The result must be called at its end. */
-  exemptStarted(): () => void {
-    const end = (): void => void this.#exempt.delete(end);
-    this.#exempt.set(end, this.nowMs);
-    return end;
-  }
-
-  #isRenewalLate(): boolean {
-    // Without a storm of HTTP requests, a renewal is late for another reason. Clients that leave the
-    // queue are no evidence of a storm, because this rule itself makes them leave.
-    if (!this.#connections.meter.isBusy || this.nowMs - this.#droppedMs >= STORM_MS) return false;
-    for (const [end, startMs] of this.#exempt) {
-      const ageMs = this.nowMs - startMs;
-      if (ageMs < STREAM_MS) return ageMs > LATE_RENEWAL_MS;
-      this.#exempt.delete(end);
-    }
-    return false;
   }
 
   #schedulePoll(): void {

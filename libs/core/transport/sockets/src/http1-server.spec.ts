@@ -6,7 +6,7 @@ import { Http1Server } from './http1-server.js';
 import { createInputScheduler } from './system-input.js';
 
 test.each([
-  ['POST', '/api/renew/a', 0, ['exempt', 'handled', 'ended']],
+  ['POST', '/api/renew/a', 0, ['handled']],
   ['PUT', '/api/keys/a', 16_384, ['queued', 'handled']],
   ['PUT', '/api/keys/a', 16_385, ['handled']],
 ])(
@@ -14,10 +14,6 @@ test.each([
   async (method, path, bytes, expected) => {
     const events: string[] = [];
     const input = createInputScheduler(NO_PROBE);
-    jest.spyOn(input, 'exemptStarted').mockImplementation(() => {
-      events.push('exempt');
-      return () => void events.push('ended');
-    });
     jest.spyOn(input, 'submit').mockImplementation((_address, _kind, task) => {
       events.push('queued');
       task.run();

@@ -176,10 +176,7 @@ export class Http1Server {
     // The streams of HTTP/2 arrive as in-process sockets, and their connection was already queued.
     const input = this.#input;
     if (input === null || !(socket instanceof Socket)) return start();
-    if (httpExemption(request.method, request.url) === 'request') {
-      response.once('close', input.exemptStarted());
-      return start();
-    }
+    if (httpExemption(request.method, request.url) === 'request') return start();
     // In the queue, the start of a large body would take memory that nothing counts.
     if (Number(request.headers['content-length']) > SMALL_REQUEST_BYTES) return start();
     const task = new QueuedRequest(request, start);
