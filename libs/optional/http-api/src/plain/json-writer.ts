@@ -17,6 +17,13 @@ const ESCAPES = Array.from({ length: 0x80 }, (_, code) => {
   const escape = quoteText(String.fromCharCode(code)).slice(1, -1);
   return escape.length > 1 ? escape : '';
 });
+const [PLAIN, OTHER, BACKSLASH] = [0, 1, 0x5c];
+/** For each byte, the character after the backslash of its short escape, or else `PLAIN` or `OTHER`. */
+const ESCAPE_LETTERS = Uint8Array.from({ length: 0x100 }, (_, byte) => {
+  const escape = ESCAPES[byte];
+  return escape === '' ? PLAIN : escape?.length === 2 ? escape.charCodeAt(1) : OTHER;
+});
+const BYTEWISE_BYTES = 16;
 /** Whether each pair of bytes is ASCII without an escape. */
 const PLAIN_PAIRS = new Uint8Array(1 << 16);
 for (let first = 0; first < 0x80; first++) {
@@ -101,21 +108,31 @@ export class JsonWriter {
         if ((PLAIN_PAIRS[word & 0xffff]! & PLAIN_PAIRS[word >>> 16]!) === 0) break;
         view.setInt32(at, word, true);
       }
-      for (const end = Math.min(length, i + 4); i < end;) {
+      // Text with one escape tends to have more, and the loop above would stop at each.
+      for (const end = Math.min(length, i + BYTEWISE_BYTES); i < end;) {
         const byte = bytes[i]!;
-        if (byte >= 0x80 && !(isValid ||= isUtf8(bytes))) return false;
-        const escape = byte < 0x80 ? ESCAPES[byte]! : lineEndAt(bytes, i);
-        if (escape === '') {
-          out[at++] = bytes[i++]!;
+        const letter = ESCAPE_LETTERS[byte]!;
+        if (letter === PLAIN) {
+          out[at++] = byte;
+          i++;
           continue;
         }
-        i += byte < 0x80 ? 1 : byte === 0xc2 ? 2 : 3;
-        this.#at = at;
-        this.#reserve(ESCAPE_BYTES_MAX + length - i);
-        this.ascii(escape);
-        out = this.#out;
-        view = this.#view;
-        at = this.#at;
+        if (at + ESCAPE_BYTES_MAX + length - i > out.length) {
+          this.#at = at;
+          this.#reserve(ESCAPE_BYTES_MAX + length - i);
+          [out, view] = [this.#out, this.#view];
+        }
+        if (letter !== OTHER) {
+          out[at++] = BACKSLASH;
+          out[at++] = letter;
+          i++;
+          continue;
+        }
+        if (byte >= 0x80 && !(isValid ||= isUtf8(bytes))) return false;
+        const escape = byte < 0x80 ? ESCAPES[byte]! : lineEndAt(bytes, i);
+        if (escape === '') out[at++] = byte;
+        for (let j = 0; j < escape.length; j++) out[at++] = escape.charCodeAt(j);
+        i += byte < 0x80 || escape === '' ? 1 : byte === 0xc2 ? 2 : 3;
       }
     }
     this.#at = at;
