@@ -13,11 +13,12 @@ export const JOBS = {
   'list-json': { title: 'List 20,000 JSON values', name: 'list-json', callers: 1 },
   put: { title: 'Put', name: 'put', callers: 1 },
   puts: { title: 'Put', name: 'put', callers: 64 },
-  'put-large': { title: 'Put 100 kB', name: 'put-large', callers: 4 },
   txn: { title: 'Transaction of 4 puts', name: 'txn', callers: 16 },
   register: { title: 'Register and leave', name: 'register', callers: 16 },
   lock: { title: 'Lock and release', name: 'lock', callers: 1 },
   locks: { title: 'Lock and release', name: 'lock', callers: 16 },
+  // It is last, because Consul can be busy for a long time afterward.
+  'put-large': { title: 'Put 100 kB', name: 'put-large', callers: 4 },
 } as const;
 
 export const SECURITIES = ['plain', 'secure'] as const;
