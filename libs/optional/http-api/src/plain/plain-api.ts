@@ -144,7 +144,7 @@ class PlainApi {
   readonly #bodies: BodyReader;
   readonly #pages: PageReader;
   readonly #gets: ReadQueue<RangeResponse>;
-  readonly #waits = new SharedWaits();
+  readonly #waits: SharedWaits;
   /** A request counts until its calls have ended, even if its client has disconnected. */
   #requests = 0;
   #subscriberBytes = 0;
@@ -159,6 +159,7 @@ class PlainApi {
     this.#bodies = new BodyReader(limits, memory);
     this.#pages = new PageReader(limits);
     this.#gets = new ReadQueue(limits);
+    this.#waits = new SharedWaits(limits);
     this.leases = new KeyLeases(limits);
     const auth = assertDefined(services.get(AuthService.authenticate.service), 'Auth is served');
     const logins = new PasswordLogins(auth);

@@ -1,19 +1,26 @@
 /**
- * The watch of one stream, or of equal waits. It is an ordinary Watch call, so a gateway shares it with equal watches,
- * resumes it on another member, and keeps a slow subscriber from delaying the others.
+ * The watch of one stream, or of equal waits. It is an ordinary Watch call, so a gateway shares it with equal
+ * watches, resumes it on another member, and keeps a slow subscriber from delaying the others.
  */
 import { type ChunkedMessage, Status, unreachable } from '@conclave/base';
 import { LocalCall } from '@conclave/sockets';
 import { KvService, WatchCreateRequest, WatchRequest, WatchService } from '@conclave/wire';
+import type { ApiCaller } from './api-caller.js';
 import { type ApiError, callError } from './api-error.js';
-import type { ApiRequest } from './api-request.js';
-import { type Cursor, positionEvent } from './event-encoder.js';
-import type { ExchangeListener } from './exchange.js';
+import { type Cursor, type EventEncoder, positionEvent } from './event-encoder.js';
+import type { Exchange, ExchangeListener } from './exchange.js';
 import { type KeySelection, type Position, positionOf, revisionOf } from './key-selection.js';
+
+/** The part of a request that a watch uses. */
+export interface WatchingRequest {
+  readonly caller: ApiCaller;
+  readonly exchange: Exchange;
+  readonly encoder: EventEncoder;
+}
 
 /** Returns null if the client must read the state again, because its ID is not from this timeline. */
 export async function resumePosition(
-  { caller }: ApiRequest,
+  { caller }: WatchingRequest,
   selection: KeySelection,
   eventId: string,
 ): Promise<Position | null> {
@@ -24,7 +31,7 @@ export async function resumePosition(
 
 /** Sends the changes after `from`. Resolves if the state must be sent again, or the exchange stops. */
 export function streamChanges(
-  request: ApiRequest,
+  request: WatchingRequest,
   selection: KeySelection,
   from: Position,
 ): Promise<void> {
@@ -35,7 +42,7 @@ export function streamChanges(
 }
 
 export class SelectionWatch implements ExchangeListener {
-  readonly #request: ApiRequest;
+  readonly #request: WatchingRequest;
   readonly #selection: KeySelection;
   /** If false, the first change ends the watch. */
   readonly #isStream: boolean;
@@ -44,7 +51,12 @@ export class SelectionWatch implements ExchangeListener {
   /** Null unless the watch is running. */
   #settle: ((error: ApiError | null) => void) | null = null;
 
-  constructor(request: ApiRequest, selection: KeySelection, position: Position, isStream: boolean) {
+  constructor(
+    request: WatchingRequest,
+    selection: KeySelection,
+    position: Position,
+    isStream: boolean,
+  ) {
     this.#request = request;
     this.#selection = selection;
     this.#isStream = isStream;

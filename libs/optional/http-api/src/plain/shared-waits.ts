@@ -2,9 +2,9 @@
  * Lets requests wait for a change. Those with the same selection and credentials share one watch, because
  * creating and canceling it costs more than the rest of a long poll.
  */
-import type { ApiRequest } from './api-request.js';
 import type { KeySelection, Position } from './key-selection.js';
-import { SelectionWatch } from './selection-watch.js';
+import type { PlainLimits } from './plain-limits.js';
+import { SelectionWatch, type WatchingRequest } from './selection-watch.js';
 
 interface Waiter {
   resolve(): void;
@@ -30,18 +30,23 @@ function covers(start: Position, from: Position): boolean {
 export class SharedWaits {
   /** The waits that can be joined. */
   readonly #waits = new Map<string, SharedWait>();
+  readonly #limits: PlainLimits;
+
+  constructor(limits: PlainLimits) {
+    this.#limits = limits;
+  }
 
   /** Returns the position of an event ID if an equal request has just validated it and its credentials. */
-  awaited(request: ApiRequest, selection: KeySelection, eventId: string): Position | null {
+  awaited(request: WatchingRequest, selection: KeySelection, eventId: string): Position | null {
     const wait = this.#waits.get(request.caller.credentials + selection.name);
-    if (wait === undefined || performance.now() - wait.startMs >= request.limits.validatedMs)
+    if (wait === undefined || performance.now() - wait.startMs >= this.#limits.validatedMs)
       return null;
     return selection.eventId(wait.from) === eventId ? wait.from : null;
   }
 
   /** Resolves as soon as a selection may differ from its state at `from`, or after `delayMs`. */
   forChange(
-    request: ApiRequest,
+    request: WatchingRequest,
     selection: KeySelection,
     from: Position,
     delayMs: number,
@@ -63,7 +68,7 @@ export class SharedWaits {
     });
   }
 
-  #find(request: ApiRequest, selection: KeySelection, from: Position): SharedWait {
+  #find(request: WatchingRequest, selection: KeySelection, from: Position): SharedWait {
     const name = request.caller.credentials + selection.name;
     const open = this.#waits.get(name);
     if (open !== undefined && covers(open.from, from)) return open;
