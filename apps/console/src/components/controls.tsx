@@ -1,6 +1,6 @@
 /** Form controls, which pass their new value instead of an event to their callbacks, and form helpers. */
 import type { VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { route, routeHref, updateParams } from '../route.js';
 import { useCommitOnClick } from './commit-on-click.js';
 import { useDebounced } from './hooks.js';
@@ -121,11 +121,14 @@ export function CommitInput({ type, value, onCommit, ...rest }: CommitInputProps
   const href = currentHref();
   useEffect(() => setTyped(null), [href]);
   useCommitOnClick(typed !== null);
-  const commit = (): void => {
+  // `value` may change during an edit, as the newest revision does.
+  const before = useRef(value);
+  if (typed === null) before.current = value;
+  const commit = (isExplicit = false): void => {
     // The browser also fires `blur` when a navigation removes the field.
     if (typed === null || currentHref() !== href) return;
     setTyped(null);
-    if (typed !== value) onCommit(typed);
+    if (isExplicit || typed !== before.current) onCommit(typed);
   };
   const all = {
     ...rest,
@@ -133,11 +136,11 @@ export function CommitInput({ type, value, onCommit, ...rest }: CommitInputProps
     onInput: (event: { readonly currentTarget: HTMLInputElement }) => {
       setTyped(event.currentTarget.value);
     },
-    onChange: commit,
+    onChange: () => commit(),
     // The browser omits `change` if the text is the same as before the first edit.
-    onBlur: commit,
+    onBlur: () => commit(),
     onKeyDown: (event: KeyboardEvent) => {
-      if (event.key === 'Enter' && !event.isComposing) commit();
+      if (event.key === 'Enter' && !event.isComposing) commit(true);
     },
   };
   if (type === 'number') return <input type="number" {...all} />;

@@ -155,6 +155,9 @@ withBrowser('in History, the click after a typed revision acts on it too', async
     const hash = await page.browser.evaluate<string>('location.hash');
     return Object.fromEntries(new URLSearchParams(hash.split('?')[1]));
   };
+  // This page has no time bar, so the next one loads the newest revision.
+  await page.goTo('members');
+  await page.waitForText('Add member');
   await page.goTo('history');
   await page.waitForText('Roll back to revision');
   await page.fill('Key prefix', 'compared/');
@@ -165,7 +168,7 @@ withBrowser('in History, the click after a typed revision acts on it too', async
   expect(await params()).toMatchObject({ at: 'compared/', rev: String(revision) });
 });
 
-withBrowser('an edit of the revision that is undone selects none', async () => {
+withBrowser('an edit of the revision that is undone selects it only with Enter', async () => {
   await page.goTo('keys?at=undone/');
   await page.waitForText('Latest');
   await page.browser.evaluate(`document.querySelector('.revision input').focus()`);
@@ -173,6 +176,9 @@ withBrowser('an edit of the revision that is undone selects none', async () => {
   await clickWithMouse('New key');
   await page.click('Cancel');
   expect(await page.browser.evaluate('location.hash')).toBe('#/keys?at=undone/');
+  await page.browser.evaluate(`document.querySelector('.revision input').focus()`);
+  await page.browser.press('7', 'Backspace', 'Enter');
+  await page.waitForText('Back to latest');
 });
 
 withBrowser('Pause and Resume act on the watch of a filter that was only typed', async () => {
