@@ -104,9 +104,10 @@ function* batchesOf(
 async function commit(
   store: RollbackStore,
   steps: readonly RollbackStep[],
+  requestOf: (steps: readonly RollbackStep[]) => TxnRequest,
   previous?: Promise<unknown>,
 ): Promise<TxnResponse> {
-  const request = TxnRequest.create({ success: steps.map(toOperation) });
+  const request = requestOf(steps);
   const puts = steps.flatMap(({ key, target }) => (target ? [{ key, value: target.value }] : []));
   for (let tries = 1; ; tries++) {
     try {
@@ -133,7 +134,7 @@ async function explainDenial(
   denial: Error,
 ): Promise<Error> {
   const isDenied = (step: RollbackStep): Promise<boolean> =>
-    commit(store, [{ ...step, modRevision: Number.MAX_SAFE_INTEGER }]).then(
+    commit(store, [{ ...step, modRevision: Number.MAX_SAFE_INTEGER }], allOrNone).then(
       () => false,
       (error: unknown) => isError(error, EtcdError.PERMISSION_DENIED),
     );
@@ -155,21 +156,28 @@ async function write(
 ): Promise<StepResult[]> {
   let response: TxnResponse;
   try {
-    response = await commit(store, steps, previous);
+    response = await commit(store, steps, allOrNone, previous);
+    if (response.succeeded) return steps.map(resultOf);
+    response = await commit(store, steps, eachSeparately, previous);
   } catch (error) {
     if (isError(error, EtcdError.PERMISSION_DENIED)) throw await explainDenial(store, steps, error);
     if (!isError(error, EtcdError.LEASE_NOT_FOUND)) throw error;
     return writeWithoutExpired(store, steps, error);
   }
   const results: StepResult[] = [];
-  for (const [at, { key, target }] of steps.entries()) {
+  for (const [at, step] of steps.entries()) {
+    const { key, target } = step;
     const nested = response.responses[at]?.response;
     const succeeded = nested?.$case === 'responseTxn' && nested.responseTxn.succeeded;
     // The comparison also fails if an earlier attempt succeeded and its response was lost.
     const isDone = succeeded || hasSameContent(await store.getKey(key), target);
-    results.push({ key, outcome: !isDone ? 'conflict' : target === null ? 'deleted' : 'restored' });
+    results.push(isDone ? resultOf(step) : { key, outcome: 'conflict' });
   }
   return results;
+}
+
+function resultOf({ key, target }: RollbackStep): StepResult {
+  return { key, outcome: target === null ? 'deleted' : 'restored' };
 }
 
 /** A lease that expired after the preview fails the whole transaction. */
@@ -193,7 +201,19 @@ function sizeOf({ key, target }: RollbackStep): number {
   return 2 * key.length + (target?.value.length ?? 0) + OP_BYTES;
 }
 
-function toOperation({ key, modRevision, target }: RollbackStep): RequestOp {
+/** Conflicts are rare, and nested transactions cost the cluster about twice as much. */
+function allOrNone(steps: readonly RollbackStep[]): TxnRequest {
+  return TxnRequest.create({
+    compare: steps.map(({ key, modRevision }) => unchangedSince(key, modRevision)),
+    success: steps.map(toOperation),
+  });
+}
+
+function eachSeparately(steps: readonly RollbackStep[]): TxnRequest {
+  return TxnRequest.create({ success: steps.map((step) => txnOp(allOrNone([step]))) });
+}
+
+function toOperation({ key, target }: RollbackStep): RequestOp {
   const request: RequestOp['request'] =
     target === null
       ? { $case: 'requestDeleteRange', requestDeleteRange: DeleteRangeRequest.create({ key }) }
@@ -201,6 +221,5 @@ function toOperation({ key, modRevision, target }: RollbackStep): RequestOp {
           $case: 'requestPut',
           requestPut: PutRequest.create({ key, value: target.value, lease: target.lease }),
         };
-  const compare = [unchangedSince(key, modRevision)];
-  return txnOp({ compare, success: [{ request }] });
+  return { request };
 }

@@ -21,14 +21,12 @@ test('sends transactions concurrently, except that writes of one key stay in ord
   const sent: string[] = [];
   let release = (): void => undefined;
   const released = new Promise<void>((resolve) => (release = resolve));
-  const responseTxn = TxnResponse.create({});
   const store: ImportStore = {
     getKey: async () => null,
     commit: async (_request, entries) => {
       sent.push(entries.map(({ key, value }) => decodeUtf8(key) + value.length).join());
       await released;
-      const response = { $case: 'responseTxn', responseTxn } as const;
-      return TxnResponse.create({ responses: [{ response }] });
+      return TxnResponse.create({ succeeded: true });
     },
   };
   const importer = new Importer(store, rules, { txnOps: 3, concurrency: 8 }, () => undefined);
@@ -39,4 +37,24 @@ test('sends transactions concurrently, except that writes of one key stay in ord
   release();
   await flushed;
   expect(sent).toEqual(['b1', 'a1', 'c1', 'b2']);
+});
+
+test('creates whole batches, except for a while after a key has existed', async () => {
+  const sent: string[] = [];
+  const store: ImportStore = {
+    getKey: async () => null,
+    commit: async ({ compare }, [first]) => {
+      const key = decodeUtf8(first!.key);
+      sent.push(`${compare.length > 0 ? 'create' : 'compare'} ${key}`);
+      // The nested transaction reports a lease.
+      const response = { $case: 'responseTxn', responseTxn: TxnResponse.create({}) } as const;
+      return TxnResponse.create({ succeeded: key !== '1', responses: [{ response }] });
+    },
+  };
+  const importer = new Importer(store, rules, { txnOps: 3, concurrency: 1 }, () => undefined);
+  for (let key = 0; key < 19; key++) await importer.add({ ...entry(`${key}`), hasLease: false });
+  await importer.flush();
+  const compared = Array.from({ length: 16 }, (_, i) => `compare ${i + 1}`);
+  expect(sent).toEqual(['create 0', 'create 1', ...compared, 'create 17', 'create 18']);
+  expect(importer.counts).toEqual({ written: 3, left: 0, leased: 16 });
 });

@@ -34,6 +34,9 @@ export interface ImportLimits {
   readonly concurrency: number;
 }
 
+/** After a batch in which a key existed, this many are sent without the attempt to create all keys. */
+const BATCHES_AFTER_EXISTING = 15;
+
 export class Importer {
   readonly counts: Record<ImportOutcome, number> = { written: 0, left: 0, leased: 0 };
   readonly #store: ImportStore;
@@ -42,6 +45,7 @@ export class Importer {
   /** Oldest first. */
   readonly #inFlight: { readonly batch: ImportBatch; readonly written: Promise<void> }[] = [];
   #batch: ImportBatch;
+  #batchesUntilCreate = 0;
   readonly #onWritten: (key: Uint8Array) => void;
 
   /** `onWritten` is called for each key that is written, or that a dry run would write. */
@@ -92,6 +96,12 @@ export class Importer {
     // The cluster can reorder the transactions in flight.
     const earlier = this.#inFlight.filter((other) => batch.sharesKeyWith(other.batch));
     if (earlier.length > 0) await Promise.all(earlier.map(({ written }) => written));
+    if (!this.#rules.dryRun && this.#batchesUntilCreate-- <= 0) {
+      if ((await this.#store.commit(batch.creation, entries)).succeeded) {
+        return entries.forEach(({ key }) => this.#count(key, 'written'));
+      }
+      this.#batchesUntilCreate = BATCHES_AFTER_EXISTING;
+    }
     const outcomes = batch.outcomes(await this.#store.commit(batch.request, entries));
     entries.forEach(({ key }, at) => {
       this.#count(key, assertDefined(outcomes[at], 'the transaction returns one response per key'));
@@ -107,10 +117,9 @@ export class Importer {
       if (found !== null && found.lease !== 0n) return 'leased';
       if (found !== null && (onlyAbsent || equalBytes(found.value, value))) return 'left';
       if (dryRun) return 'written';
-      const requestPut = PutRequest.create({ key, value });
       const request = TxnRequest.create({
         compare: [unchangedSince(key, found?.modRevision ?? 0)],
-        success: [{ request: { $case: 'requestPut', requestPut } }],
+        success: [putOf(entry)],
       });
       // If another client changed the key or its lease, compare again.
       if ((await this.#store.commit(request, [entry])).succeeded) return 'written';
@@ -148,6 +157,14 @@ export class ImportBatch extends TxnBatch<FileEntry> {
     this.#rules = rules;
   }
 
+  /** Writes every key if none exists, which costs the cluster about half as much as `request`. */
+  get creation(): TxnRequest {
+    return TxnRequest.create({
+      compare: this.entries.map(({ key }) => isAbsent(key)),
+      success: this.entries.map(putOf),
+    });
+  }
+
   get request(): TxnRequest {
     return TxnRequest.create({
       success: this.entries.map((entry) => toOperation(entry, this.#rules)),
@@ -174,9 +191,13 @@ function sizeOf({ key, value }: FileEntry): number {
   return 3 * key.length + 2 * (value.length + OP_BYTES);
 }
 
-function toOperation({ key, value }: FileEntry, { onlyAbsent, dryRun }: ImportRules): RequestOp {
-  const requestPut = PutRequest.create({ key, value });
-  const write: RequestOp[] = dryRun ? [] : [{ request: { $case: 'requestPut', requestPut } }];
+function putOf({ key, value }: FileEntry): RequestOp {
+  return { request: { $case: 'requestPut', requestPut: PutRequest.create({ key, value }) } };
+}
+
+function toOperation(entry: FileEntry, { onlyAbsent, dryRun }: ImportRules): RequestOp {
+  const { key, value } = entry;
+  const write = dryRun ? [] : [putOf(entry)];
   const compare = [onlyAbsent ? isAbsent(key) : hasValue(key, value)];
   const branches = onlyAbsent ? { success: write } : { failure: write };
   return txnOp({ compare: [hasNoLease(key)], success: [txnOp({ compare, ...branches })] });

@@ -47,6 +47,24 @@ test('a key that an earlier attempt has written is not a conflict', async () => 
   expect(results.map(({ outcome }) => outcome)).toEqual(['restored', 'conflict']);
 });
 
+test.each([
+  [true, [2], ['restored', 'deleted']],
+  [false, [2, 0], ['restored', 'conflict']],
+])(
+  'compares the keys separately only if one has changed: %s',
+  async (succeeded, sent, outcomes) => {
+    const compares: number[] = [];
+    const commit: RollbackStore['commit'] = async (request, entries) => {
+      compares.push(request.compare.length);
+      return { ...(await store.commit(request, entries)), succeeded };
+    };
+    const steps = [step('a'), { ...step('b'), target: null }];
+    const results = await applyRollback({ ...store, commit }, steps, 4).next();
+    expect(results.value!.map(({ outcome }) => outcome)).toEqual(outcomes);
+    expect(compares).toEqual(sent);
+  },
+);
+
 describe('with several transactions in flight', () => {
   /** Rolls back one key per transaction. `fail` returns the error of an attempt, if any. */
   async function run(steps: RollbackStep[], fail: (key: string) => string | null = () => null) {
@@ -56,10 +74,10 @@ describe('with several transactions in flight', () => {
       commit: async (request, entries) => {
         const key = decodeUtf8(entries[0]!.key);
         events.push(`send ${key}`);
-        const response = await store.commit(request, entries);
+        await store.commit(request, entries);
         const failure = fail(key);
         if (failure !== null) throw new Error(failure);
-        return response;
+        return TxnResponse.create({ succeeded: true });
       },
     };
     try {

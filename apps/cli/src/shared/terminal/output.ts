@@ -12,7 +12,9 @@ import { isatty } from 'node:tty';
 import { decodeStrictUtf8, escapeBytes, escapeText, hideSecrets } from '@conclave/base';
 
 const BATCH_CHARS = 64 * 1024;
-const WAIT_MS = 2;
+/** The wait for a full pipe doubles from the first to the second, so a fast reader is not slowed. */
+const WAIT_MS_MIN = 0.05;
+const WAIT_MS_MAX = 2;
 /** Control characters other than tab and newline, and the characters that reorder text. */
 const TERMINAL_CONTROLS = /(?![\t\n])[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu;
 /**
@@ -86,13 +88,15 @@ export class Output {
 
   protected write(bytes: Uint8Array): void {
     let at = 0;
+    let waits = 0;
     while (at < bytes.length && !this.#gone) {
       try {
         at += writeSync(this.#fd, bytes, at);
+        waits = 0;
       } catch (error) {
         const { code } = error as NodeJS.ErrnoException;
         if (code === 'EPIPE' || code === 'EOF') this.#gone = true;
-        else if (code === 'EAGAIN') pause();
+        else if (code === 'EAGAIN') pause(Math.min(WAIT_MS_MIN * 2 ** waits++, WAIT_MS_MAX));
         else throw error;
       }
     }
@@ -129,8 +133,8 @@ function terminalText(bytes: Uint8Array): string {
   );
 }
 
-function pause(): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, WAIT_MS);
+function pause(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
 /** A hint has its own line on standard error, so that the error before it keeps etcd's exact text. */
