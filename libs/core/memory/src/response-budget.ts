@@ -7,7 +7,7 @@
  *
  * While responses are waiting, those whose readers have stalled are evicted.
  */
-import { type Probe, type Scheduler, announcePart } from '@conclave/base';
+import { NumberMap, type Probe, type Scheduler, announcePart } from '@conclave/base';
 
 /** UNAVAILABLE: the response was rejected or evicted because the budget was exhausted. */
 export const RESPONSE_MEMORY_EXHAUSTED =
@@ -32,6 +32,8 @@ export type EvictionReason = 'stalled' | 'compaction';
 export interface BudgetHolder {
   /** True if bytes are ready that the reader has not taken. */
   readonly hasUnreadBytes: boolean;
+  /** Set by the budget. A holder uses only one budget. */
+  reservationId?: number;
   /** A queued reservation was granted. */
   admitted(): void;
   /** The reservation was revoked. The holder must fail its response. */
@@ -39,6 +41,8 @@ export interface BudgetHolder {
 }
 
 interface Reservation {
+  readonly id: number;
+  readonly holder: BudgetHolder;
   bytes: number;
   stalledMs: number;
   consumedBytes: number;
@@ -54,7 +58,8 @@ export class ResponseBudget {
   readonly #options: ResponseBudgetOptions;
   readonly #scheduler: Scheduler;
   readonly #probe: Probe;
-  readonly #granted = new Map<BudgetHolder, Reservation>();
+  readonly #granted = new NumberMap<Reservation>();
+  #lastId = 0;
   readonly #waiting = new Map<BudgetHolder, number>();
   /** How long each holder has delayed a compaction. */
   readonly #delaying = new Map<BudgetHolder, number>();
@@ -109,7 +114,7 @@ export class ResponseBudget {
 
   /** Adds optional memory to a granted reservation. Returns false if there is none to spare. */
   tryExtend(holder: BudgetHolder, bytes: number): boolean {
-    const reservation = this.#granted.get(holder);
+    const reservation = this.#granted.get(holder.reservationId ?? 0);
     if (reservation === undefined || this.#waiting.size > 0) return false;
     if (this.#bytes + bytes > this.#bytesMax / 2) return false;
     reservation.bytes += bytes;
@@ -119,7 +124,7 @@ export class ResponseBudget {
 
   /** Reduces a reservation to at most `bytes`. */
   shrink(holder: BudgetHolder, bytes: number): void {
-    const reservation = this.#granted.get(holder);
+    const reservation = this.#granted.get(holder.reservationId ?? 0);
     if (reservation === undefined || reservation.bytes <= bytes) return;
     this.#bytes -= reservation.bytes - bytes;
     reservation.bytes = bytes;
@@ -128,7 +133,7 @@ export class ResponseBudget {
 
   /** Records that the holder's reader took `bytes`. */
   consumed(holder: BudgetHolder, bytes: number): void {
-    const reservation = this.#granted.get(holder);
+    const reservation = this.#granted.get(holder.reservationId ?? 0);
     if (reservation === undefined) return;
     announcePart(bytes);
     reservation.consumedBytes += bytes;
@@ -146,7 +151,7 @@ export class ResponseBudget {
   /** Frees a granted or queued reservation. Idempotent. */
   release(holder: BudgetHolder): void {
     this.shrink(holder, 0);
-    this.#granted.delete(holder);
+    this.#granted.delete(holder.reservationId ?? 0);
     this.#waiting.delete(holder);
     this.#delaying.delete(holder);
   }
@@ -159,7 +164,10 @@ export class ResponseBudget {
       if (delayedMs >= COMPACTION_DELAY_MS) this.#evict(holder, 'compaction');
       else this.#delaying.set(holder, delayedMs + elapsedMs);
     }
-    for (const [holder, reservation] of this.#granted) {
+    for (const reservation of this.#granted.values()) {
+      const { id, holder } = reservation;
+      // An eviction can end other responses.
+      if (this.#granted.get(id) !== reservation) continue;
       reservation.stalledMs = holder.hasUnreadBytes ? reservation.stalledMs + elapsedMs : 0;
       if (reservation.stalledMs < STALLED_READER.ms || this.#waiting.size === 0) continue;
       this.#evict(holder, 'stalled');
@@ -185,7 +193,8 @@ export class ResponseBudget {
   }
 
   #grant(holder: BudgetHolder, bytes: number): void {
-    this.#granted.set(holder, { bytes, stalledMs: 0, consumedBytes: 0 });
+    const id = (holder.reservationId ??= ++this.#lastId);
+    this.#granted.set(id, { id, holder, bytes, stalledMs: 0, consumedBytes: 0 });
     this.#bytes += bytes;
   }
 

@@ -101,7 +101,7 @@ export class ListSharing {
       last.request.length,
     );
     call.sendsAddress = true;
-    read.cancel = () => call.cancel();
+    read.cancel = call.cancel.bind(call);
     call.start(last.request, last.timeoutMs, nowMs - last.startMs);
   }
 

@@ -69,12 +69,13 @@ export function callOnce(
     resumeInput() {},
   };
   if (streamed !== undefined) {
-    call.endWithStreamed = (message) => {
+    const endWithStreamed = (message: StreamedMessage): void => {
       if (isEnded) return message.cancel();
       isEnded = true;
       clearTimeout(timer);
       streamed(message);
     };
+    call.endWithStreamed = endWithStreamed;
   }
   events = handler.open(call);
   // The call may end inside `open` or `message`.

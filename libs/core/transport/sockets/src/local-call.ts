@@ -21,8 +21,9 @@ export class LocalCall implements ServerCall {
   constructor(headers: RequestHeaders, receiver: Receiver) {
     this.headers = headers;
     this.#receiver = receiver;
-    if (receiver.sendChunked !== undefined)
-      this.sendChunked = (message) => this.#receiver?.sendChunked?.(message) ?? true;
+    const sendChunked = (message: ChunkedMessage): boolean =>
+      this.#receiver?.sendChunked?.(message) ?? true;
+    if (receiver.sendChunked !== undefined) this.sendChunked = sendChunked;
   }
 
   /** The handler's callbacks, or null unless the call is open. */

@@ -10,7 +10,8 @@ export interface ExchangeHost {
   /** Calls `exchange.flush` soon. */
   scheduleFlush(exchange: Exchange): void;
   readonly isStopping: boolean;
-  opened(): void;
+  /** Returns the ID of a new exchange. */
+  opened(): number;
   /** Calls `exchange.tick` and `exchange.stop` from now on. */
   track(exchange: Exchange): void;
   closed(exchange: Exchange): void;
@@ -31,6 +32,7 @@ export const JSON_TYPE = 'application/json';
 const SINGLE_WRITE_BYTES_MAX = 64 * 1024;
 
 export class Exchange {
+  readonly id: number;
   /** Canceled when the client disconnects. */
   readonly cancellation = new Cancellation();
   /** If set, a temporary failure is an `error` event even before the stream has begun. */
@@ -49,7 +51,7 @@ export class Exchange {
   constructor(response: ServerResponse, host: ExchangeHost) {
     this.#response = response;
     this.#host = host;
-    host.opened();
+    this.id = host.opened();
     response.on('close', () => {
       this.cancellation.cancel();
       this.#output?.clear();

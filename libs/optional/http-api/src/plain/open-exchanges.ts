@@ -4,7 +4,7 @@
  * One event can concern thousands of streams, and each write is a system call. The writes are therefore
  * spread over event-loop iterations, and the events that arrive meanwhile share a write.
  */
-import { Fifo } from '@conclave/base';
+import { Fifo, NumberMap } from '@conclave/base';
 import type { Exchange, ExchangeHost } from './exchange.js';
 import type { PlainLimits } from './plain-limits.js';
 
@@ -17,8 +17,9 @@ export class OpenExchanges implements ExchangeHost {
   /** The exchanges that have not closed. */
   size = 0;
   isStopping = false;
-  /** Only those that wait or stream, because a long-lived set keeps its former members alive for a while. */
-  readonly #open = new Set<Exchange>();
+  /** Those that wait or stream. */
+  readonly #open = new NumberMap<Exchange>();
+  #lastId = 0;
   readonly #unflushed = new Fifo<Exchange>();
   #isFlushScheduled = false;
   #ticker: NodeJS.Timeout | null = null;
@@ -28,23 +29,24 @@ export class OpenExchanges implements ExchangeHost {
   }
 
   track(exchange: Exchange): void {
-    this.#open.add(exchange);
+    this.#open.set(exchange.id, exchange);
     this.#ticker ??= setInterval(() => this.#tick(), this.limits.tickMs).unref();
   }
 
-  opened(): void {
+  opened(): number {
     this.size++;
+    return ++this.#lastId;
   }
 
   closed(exchange: Exchange): void {
     this.size--;
-    this.#open.delete(exchange);
+    this.#open.delete(exchange.id);
   }
 
   /** Ends all streams and waits, so that their clients move to another server without delay. */
   stop(): void {
     this.isStopping = true;
-    for (const exchange of this.#open) exchange.stop();
+    for (const exchange of this.#open.values()) exchange.stop();
   }
 
   scheduleFlush(exchange: Exchange): void {
@@ -69,7 +71,7 @@ export class OpenExchanges implements ExchangeHost {
       this.#ticker = null;
     }
     const lagging: { readonly exchange: Exchange; readonly bytes: number }[] = [];
-    for (const exchange of this.#open) {
+    for (const exchange of this.#open.values()) {
       const bytes = exchange.tick();
       if (bytes > 0) lagging.push({ exchange, bytes });
     }

@@ -73,7 +73,7 @@ export class ReadQueue<T> {
     for (const { deadlineMs, read } of shared.readers) {
       if (deadlineMs < Infinity && deadlineMs < performance.now()) continue;
       const cancellation = new Cancellation();
-      shared.cancel = () => cancellation.cancel();
+      shared.cancel = cancellation.cancel.bind(cancellation);
       return read.run(cancellation);
     }
     return Promise.reject(new ApiError('unavailable', 'timed out behind other reads; try again'));

@@ -77,7 +77,8 @@ export class SelectionWatch implements ExchangeListener {
     const { caller, exchange } = this.#request;
     return new Promise((resolve, reject) => {
       if (exchange.isStopped) return resolve();
-      this.#settle = (error) => (error === null ? resolve() : reject(error));
+      const settle = (error: unknown): void => (error === null ? resolve() : reject(error));
+      this.#settle = settle;
       const createRequest = WatchCreateRequest.create({
         key: this.#selection.key,
         rangeEnd: this.#selection.rangeEnd,

@@ -112,12 +112,13 @@ export function multiGet(
     const columnFamily = batch._db._columnFamily._handle;
     batch._operations = keys.map((key) => ({ type: GET, key, columnFamily }));
     batch._resize();
-    batch._onread = (errors, values) => {
+    const onRead: typeof batch._onread = (errors, values) => {
       batch._onfinished(null);
       const error = errors.find((found) => found !== undefined);
       if (error === undefined) resolve(values);
       else reject(error);
     };
+    batch._onread = onRead;
     batch.tryFlush();
   });
 }

@@ -173,10 +173,11 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledRequest {
   /** Runs `task` once, when the call finishes for any reason. */
   onFinished(task: (isCancelled: boolean) => void): void {
     const earlier = this.#onFinished;
-    this.#onFinished = (isCancelled) => {
+    const both = (isCancelled: boolean): void => {
       earlier?.(isCancelled);
       task(isCancelled);
     };
+    this.#onFinished = both;
   }
 
   /** Pass `nowMs` if the time is known, because reading the clock is a large part of a get. */

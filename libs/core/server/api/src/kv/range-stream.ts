@@ -129,7 +129,8 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
       this.#glob,
       true,
     );
-    if (isPending) this.#cancel = () => read?.cancel();
+    const cancel = (): void => read?.cancel();
+    if (isPending) this.#cancel = cancel;
   }
 
   get #isOneChunk(): boolean {
@@ -155,7 +156,7 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
     this.#chunkBytes = (stream ?? body).length;
     this.#hasMore = false;
     if (stream !== undefined) {
-      this.#cancel = () => stream.cancel();
+      this.#cancel = stream.cancel.bind(stream);
       stream.open({ readable: () => this.#split(), failed: (code, text) => this.end(code, text) });
     }
     this.#split();
