@@ -21,6 +21,7 @@
  */
 import {
   ChunkedMessage,
+  NumberMap,
   EMPTY_BYTES,
   EMPTY_METADATA,
   ResponseCache,
@@ -77,7 +78,7 @@ export class ReadCache {
   #leader: LinkEntry | null = null;
   /** V above; `NONE` while the cache is empty. */
   #validAt: Revision = NONE;
-  readonly #inFlight = new Set<CacheValidation>();
+  readonly #inFlight = new NumberMap<CacheValidation>();
   #newest: CacheValidation | null = null;
   /** According to the last response. It only determines whether requests include credentials. */
   #isAuthEnabled = false;
@@ -143,7 +144,7 @@ export class ReadCache {
   /** Ends a suspension, and abandons validations at a slow or unhealthy leader. */
   tick(nowMs: number): void {
     if (this.#isSuspended && nowMs >= this.#suspendedUntilMs) this.#isSuspended = false;
-    for (const validation of this.#inFlight) {
+    for (const validation of this.#inFlight.values()) {
       const isLate = nowMs - validation.startMs > this.#options.leaderlessMs;
       if (!isLate && this.#table.isHealthy(validation.leader, nowMs)) continue;
       validation.cancel();
@@ -233,13 +234,13 @@ export class ReadCache {
     // A request that lists its readers is encoded after all gets of this iteration have arrived.
     if (readers !== null) this.#ports.scheduler.yieldTo(() => this.#sendDeferred(validation));
     else if (!this.#send(validation)) return null;
-    this.#inFlight.add(validation);
+    validation.id = this.#inFlight.add(validation);
     this.#newest = validation;
     return validation;
   }
 
   #sendDeferred(validation: CacheValidation): void {
-    if (!this.#inFlight.has(validation)) return;
+    if (!this.#inFlight.has(validation.id)) return;
     const isCurrent = validation.generation === this.#generation;
     if (!isCurrent || !this.#send(validation)) this.#abandon(validation);
   }
@@ -251,7 +252,7 @@ export class ReadCache {
   }
 
   #remove(validation: CacheValidation): void {
-    this.#inFlight.delete(validation);
+    this.#inFlight.delete(validation.id);
     if (this.#newest === validation) this.#newest = null;
   }
 
@@ -300,6 +301,8 @@ class CacheValidation implements UnaryClientCall {
   readonly writeSequence = null;
   readonly timeoutMs = null;
   request = EMPTY_BYTES;
+  /** Its key among the validations in flight. */
+  id = 0;
   callId = 0;
   isSent = false;
   readonly gets: PendingGet[] = [];
