@@ -54,7 +54,7 @@ async function withCluster(
   }
 }
 
-/** Other tests run the blocks for npm and Docker. These servers take their ports instead. */
+/** Other tests run the blocks for npm, Docker and TLS. These servers take their ports instead. */
 const EARLIER_SERVERS = `node dist/conclave-discovery.js --listen-client-urls http://127.0.0.1:8087 --data-dir earlier &
 node dist/conclave-node.js --listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379 \\
   --listen-peer-urls http://127.0.0.1:2380 --initial-advertise-peer-urls http://127.0.0.1:2380 &
@@ -64,7 +64,7 @@ curl -s --retry 60 --retry-delay 1 --retry-connrefused http://127.0.0.1:8087/hea
 
 test('the blocks work in order, while the earlier servers still run', () => {
   const blocks = codeBlocks('README.md', 'sh')
-    .filter((block) => !/^(npm|docker) /m.test(block))
+    .filter((block) => !/^(npm |docker |trial=)/m.test(block))
     // A reader interrupts the stream of events.
     .map((block) => block.replace(/^curl -N .*?'(?=\s+#)/m, '{ $& & } | grep -m 1 services/web/1'));
   return withCluster(EARLIER_SERVERS + blocks.join(''), '2379', (pids, _directory, stdout) => {

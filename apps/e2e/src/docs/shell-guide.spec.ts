@@ -67,6 +67,16 @@ test('keys are encoded', async () => {
   expect(await start('conclave_write keys/a/../b -X PUT -d 1').ended).toMatchObject({ code: 2 });
 });
 
+test('a follower receives a change, and a list has the instances', async () => {
+  const follower = start(block('Follow the configuration'));
+  await until('the follower has read', () => follower.output === 'no color\n');
+  await admin.kv.put('app/config/color', 'blue');
+  await until('the change arrives', () => follower.output === 'no color\ncolor blue\n');
+  await admin.kv.put('app/services/api', '10.0.0.6:8080');
+  const { output } = await resultOf(start(block('Discover services')));
+  expect(JSON.parse(output)).toMatchObject({ keys: [{ value: '10.0.0.6:8080' }] });
+});
+
 test('one of several hosts runs the cron job', async () => {
   const script = `date() { echo 2030-01-01; }\n${block('Run a cron job once')}`;
   const results = await Promise.all([1, 2, 3].map(() => resultOf(start(script))));
