@@ -89,7 +89,7 @@ test.each<[Input, string]>([
   [{ env: { CONCLAVE_ROOT_PASSWORD: 'a' } }, 'set CONCLAVE_ROOT_PASSWORD_FILE instead'],
   [{ env: { ETCD_MIN_TLS_VERSION: 'TLS1.3' } }, 'set ETCD_TLS_MIN_VERSION instead'],
   [{ args: ['--backup-key-file=k', '--backup-dir=d'] }, 'remove --backup-dir'],
-  [{ args: ['--discovery=https://d/token', '--discovery-cacert=ca'] }, 'require https URLs'],
+  [{ args: ['--discovery=https://d/token', '--discovery-cacert=ca'] }, 'set NODE_EXTRA_CA_CERTS'],
   [
     { args: ['--discovery-token=t', '--discovery-endpoints=http://d:1', '--discovery-cacert=ca'] },
     'require https URLs',

@@ -35,9 +35,12 @@ export function dialTlsErrors(
 ): string[] {
   const isPlain = urls.length === 0 || urls.some((url) => /^http:/i.test(url));
   if (!isPlain || (caFile === '' && certFile === '')) return [];
+  const advice =
+    urls.length === 0 && prefix === 'discovery-'
+      ? 'with --discovery, remove these flags, and set NODE_EXTRA_CA_CERTS to the CA file'
+      : 'use https URLs, or remove these flags';
   return [
-    `--${prefix}cacert, --${prefix}cert and --${prefix}key require https URLs in --${flag}; ` +
-      'use https URLs, or remove these flags',
+    `--${prefix}cacert, --${prefix}cert and --${prefix}key require https URLs in --${flag}; ${advice}`,
   ];
 }
 
