@@ -22,6 +22,11 @@ test('behaves like a Map under random insertions and deletions', () => {
   const sorted = [...model].sort(([a], [b]) => a - b);
   expect(sorted.length).toBeGreaterThan(2_000);
   expect(ours.values()).toEqual(sorted.map(([, thing]) => thing));
+  const unordered = ours.unorderedValues();
+  expect([unordered.length, new Set([...unordered, ...model.values()]).size]).toEqual([
+    model.size,
+    model.size,
+  ]);
   for (const [number] of sorted) {
     compare(number);
     expect(ours.delete(number)).toBe(model.delete(number));

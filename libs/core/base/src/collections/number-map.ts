@@ -85,6 +85,11 @@ export class NumberMap<T extends object> {
     return Array.from(numbers, (number) => this.get(number) as T);
   }
 
+  /** Returns a new array in no particular order, which is much faster for a large map. */
+  unorderedValues(): T[] {
+    return this.#values.filter((value) => value !== null);
+  }
+
   #homeSlot(number: number): number {
     return Math.imul(number, SPREAD) >>> this.#shift;
   }

@@ -46,7 +46,7 @@ export class OpenExchanges implements ExchangeHost {
   /** Ends all streams and waits, so that their clients move to another server without delay. */
   stop(): void {
     this.isStopping = true;
-    for (const exchange of this.#open.values()) exchange.stop();
+    for (const exchange of this.#open.unorderedValues()) exchange.stop();
   }
 
   scheduleFlush(exchange: Exchange): void {
@@ -71,7 +71,7 @@ export class OpenExchanges implements ExchangeHost {
       this.#ticker = null;
     }
     const lagging: { readonly exchange: Exchange; readonly bytes: number }[] = [];
-    for (const exchange of this.#open.values()) {
+    for (const exchange of this.#open.unorderedValues()) {
       const bytes = exchange.tick();
       if (bytes > 0) lagging.push({ exchange, bytes });
     }
