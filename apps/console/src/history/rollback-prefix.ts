@@ -110,11 +110,7 @@ export async function rollBack(
 
 function rollbackStore(client: Client, signal: AbortSignal): RollbackStore {
   return {
-    ...importStore(client),
-    pause: async (ms) => {
-      await new Promise((resolve) => setTimeout(resolve, ms));
-      signal.throwIfAborted();
-    },
+    ...importStore(client, signal),
     leaseExists: async (ID) =>
       (await client.request(LeaseService.leaseTimeToLive, { ID })).TTL >= 0,
   };

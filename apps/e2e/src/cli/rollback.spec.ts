@@ -66,6 +66,7 @@ test('a key that changes at the prompt is kept and reported', async () => {
     child.stdin.end();
   }
   expect((await closed)[0]).toBe(3);
+  expect(stderr).toContain('the undo command would also revert the keys that were kept');
   const lines = stdout.trim().split('\n');
   expect(lines.map((line) => JSON.parse(line))).toMatchObject([
     { change: 'added', key: 'race/a', after: { value: 'old' } },
@@ -139,6 +140,25 @@ test('finishes in a full, rate-limited prefix', async () => {
   const result = await rollback(`full/ --to-revision ${revision} --yes --max-txn-ops 2`);
   expect(result).toMatchObject({ code: 0 });
   expect(await contents('full/')).toEqual(before);
+});
+
+test('an import also waits for a rate limit', async () => {
+  const quota = await system.conclavectl('quota set slow/ --writes-per-second 3'.split(' '));
+  expect(quota).toMatchObject({ code: 0 });
+  const lines = Array.from({ length: 10 }, (_, i) => `{"key":"slow/${i}","value":"v"}\n`);
+  const result = await system.conclavectl('import - --max-txn-ops 3'.split(' '), lines.join(''));
+  expect(result).toMatchObject({ code: 0, stdout: '10 keys written, 0 unchanged\n' });
+});
+
+test('an import that fails reports that it has written keys', async () => {
+  expect(await system.conclavectl('quota set few/ --keys 2'.split(' '))).toMatchObject({ code: 0 });
+  const importOf = (first: number) => {
+    const lines = [0, 1, 2].map((i) => `{"key":"few/${first + i}","value":"v"}\n`);
+    return system.conclavectl('import - --max-txn-ops 3'.split(' '), lines.join(''));
+  };
+  const { code, stderr } = await importOf(0);
+  expect([code, stderr]).toEqual([1, expect.stringContaining('stopped after it wrote 2 keys')]);
+  expect((await importOf(5)).stderr).not.toContain('stopped after');
 });
 
 test('the undo command deletes a restored leased key, but no later registration', async () => {

@@ -7,7 +7,6 @@ import {
   DeleteRangeRequest,
   EtcdError,
   PutRequest,
-  QuotaError,
   type RequestOp,
   TxnRequest,
   type TxnResponse,
@@ -15,6 +14,7 @@ import {
 } from '@conclave/wire';
 import { beginsWith } from './import-file.js';
 import { unchangedSince } from './importer.js';
+import { commitWithinRate, isError } from './rate-limit.js';
 import {
   type RollbackStep,
   type RollbackStore,
@@ -22,10 +22,6 @@ import {
   hasSameContent,
 } from './rollback.js';
 import { OP_BYTES, TxnBatch } from './txn-batch.js';
-
-const RATE_LIMIT_PAUSE_MS = 200;
-/** Ten minutes. At one write per second, the previous transaction uses up two. */
-const RATE_LIMIT_TRIES = 3_000;
 
 export interface StepResult {
   readonly key: Uint8Array;
@@ -97,11 +93,7 @@ function* batchesOf(
   if (batch.entries.length > 0) yield batch.entries;
 }
 
-/**
- * Waits while the write rate limit of a quota rejects the transaction. It repeats the transaction only after
- * the `previous` one has finished, so that they do not compete for the rate.
- */
-async function commit(
+function commit(
   store: RollbackStore,
   steps: readonly RollbackStep[],
   requestOf: (steps: readonly RollbackStep[]) => TxnRequest,
@@ -109,19 +101,7 @@ async function commit(
 ): Promise<TxnResponse> {
   const request = requestOf(steps);
   const puts = steps.flatMap(({ key, target }) => (target ? [{ key, value: target.value }] : []));
-  for (let tries = 1; ; tries++) {
-    try {
-      return await store.commit(request, puts);
-    } catch (error) {
-      if (!isError(error, QuotaError.RATE_LIMITED) || tries === RATE_LIMIT_TRIES) throw error;
-      await previous;
-      await store.pause(RATE_LIMIT_PAUSE_MS);
-    }
-  }
-}
-
-function isError(error: unknown, message: string): error is Error {
-  return error instanceof Error && error.message.startsWith(message);
+  return commitWithinRate(store, () => store.commit(request, puts), previous);
 }
 
 /**

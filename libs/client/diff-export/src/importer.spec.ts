@@ -23,6 +23,7 @@ test('sends transactions concurrently, except that writes of one key stay in ord
   const released = new Promise<void>((resolve) => (release = resolve));
   const store: ImportStore = {
     getKey: async () => null,
+    pause: async () => undefined,
     commit: async (_request, entries) => {
       sent.push(entries.map(({ key, value }) => decodeUtf8(key) + value.length).join());
       await released;
@@ -43,6 +44,7 @@ test('creates whole batches, except for a while after a key has existed', async 
   const sent: string[] = [];
   const store: ImportStore = {
     getKey: async () => null,
+    pause: async () => undefined,
     commit: async ({ compare }, [first]) => {
       const key = decodeUtf8(first!.key);
       sent.push(`${compare.length > 0 ? 'create' : 'compare'} ${key}`);

@@ -19,9 +19,10 @@ import {
   txnOp,
 } from '@conclave/wire';
 import type { ExportedEntry, FileEntry } from './export-format.js';
+import { type Pauser, commitWithinRate } from './rate-limit.js';
 import { BATCH_BYTES, OP_BYTES, TxnBatch } from './txn-batch.js';
 
-export interface ImportStore {
+export interface ImportStore extends Pauser {
   /** `entries` are the keys that the transaction may write. */
   commit(request: TxnRequest, entries: readonly FileEntry[]): Promise<TxnResponse>;
   getKey(key: Uint8Array): Promise<KeyValue | null>;
@@ -81,6 +82,11 @@ export class Importer {
     while (this.#inFlight.length > 0) await this.#inFlight.shift()?.written;
   }
 
+  /** After a failure, waits for the transactions in flight, so that `counts` includes them. */
+  async settle(): Promise<void> {
+    await Promise.allSettled(this.#inFlight.map(({ written }) => written));
+  }
+
   #send(): void {
     const batch = this.#batch;
     if (batch.entries.length === 0) return;
@@ -93,16 +99,17 @@ export class Importer {
 
   async #write(batch: ImportBatch): Promise<void> {
     const { entries } = batch;
+    const previous = this.#inFlight.at(-1)?.written;
     // The cluster can reorder the transactions in flight.
     const earlier = this.#inFlight.filter((other) => batch.sharesKeyWith(other.batch));
     if (earlier.length > 0) await Promise.all(earlier.map(({ written }) => written));
     if (!this.#rules.dryRun && this.#batchesUntilCreate-- <= 0) {
-      if ((await this.#store.commit(batch.creation, entries)).succeeded) {
+      if ((await this.#commit(batch.creation, entries, previous)).succeeded) {
         return entries.forEach(({ key }) => this.#count(key, 'written'));
       }
       this.#batchesUntilCreate = BATCHES_AFTER_EXISTING;
     }
-    const outcomes = batch.outcomes(await this.#store.commit(batch.request, entries));
+    const outcomes = batch.outcomes(await this.#commit(batch.request, entries, previous));
     entries.forEach(({ key }, at) => {
       this.#count(key, assertDefined(outcomes[at], 'the transaction returns one response per key'));
     });
@@ -122,8 +129,16 @@ export class Importer {
         success: [putOf(entry)],
       });
       // If another client changed the key or its lease, compare again.
-      if ((await this.#store.commit(request, [entry])).succeeded) return 'written';
+      if ((await this.#commit(request, [entry])).succeeded) return 'written';
     }
+  }
+
+  #commit(
+    request: TxnRequest,
+    entries: readonly FileEntry[],
+    previous?: Promise<void>,
+  ): Promise<TxnResponse> {
+    return commitWithinRate(this.#store, () => this.#store.commit(request, entries), previous);
   }
 
   #count(key: Uint8Array, outcome: ImportOutcome): void {

@@ -11,8 +11,6 @@ import type { ImportStore } from './importer.js';
 
 export interface RollbackStore extends ImportStore {
   leaseExists(id: bigint): Promise<boolean>;
-  /** Waits before a retry. A rejection stops the rollback. */
-  pause(ms: number): Promise<void>;
 }
 
 export interface RollbackRules {

@@ -93,11 +93,10 @@ async function importKeys(
       : `would ${change} ${escapeBytes(key)}`;
     out.line(text);
   };
+  const store = new RetryingImportStore(endpoints);
+  const limits = { txnOps, concurrency: CONCURRENCY };
+  const importer = new Importer(store, rules, limits, (key) => report('put', key));
   try {
-    const store = new RetryingImportStore(endpoints);
-    const importer = new Importer(store, rules, { txnOps, concurrency: CONCURRENCY }, (key) =>
-      report('put', key),
-    );
     for await (const entry of entriesOf(input, renaming)) {
       await importer.add(entry);
       bar.show(entry.bytesRead, facts.bytes);
@@ -120,6 +119,12 @@ async function importKeys(
       err.print(`Warning: the input contains no keys${filter}`);
     }
     out.line(isJson ? JSON.stringify(counts) : countsText(counts, rules));
+  } catch (error) {
+    await importer.settle();
+    bar.end();
+    const written = rules.dryRun ? 0 : importer.counts.written;
+    if (written > 0) err.print(`The import stopped after it wrote ${formatCount(written, 'key')}.`);
+    throw error;
   } finally {
     bar.end();
     out.flush();

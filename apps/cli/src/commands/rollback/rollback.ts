@@ -95,7 +95,9 @@ class Rollback {
     err.print(`To undo: ${this.#undoCommand(preview)}`);
     const counts = await this.#apply(preview);
     this.#printSummary(preview, counts);
-    return counts.conflicts > 0 ? EXIT_CONFLICTS : 0;
+    if (counts.conflicts === 0) return 0;
+    err.print('Warning: the undo command would also revert the keys that were kept.');
+    return EXIT_CONFLICTS;
   }
 
   close(): void {

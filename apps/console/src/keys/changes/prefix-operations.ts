@@ -127,7 +127,7 @@ export async function importKeys(
 ): Promise<ImportResult & Interruptible> {
   const examples: Uint8Array[] = [];
   const limits = { txnOps: TXN_OPS_DEFAULT, concurrency: isSorted ? CONCURRENCY : 1 };
-  const importer = new Importer(importStore(client), rules, limits, (key) => {
+  const importer = new Importer(importStore(client, signal), rules, limits, (key) => {
     if (examples.length < EXAMPLES_MAX) examples.push(key);
   });
   const end = await untilAborted(signal, async () => {
@@ -142,8 +142,12 @@ export async function importKeys(
   return { ...importer.counts, examples, ...end };
 }
 
-export function importStore(client: Client): ImportStore {
+export function importStore(client: Client, signal?: AbortSignal): ImportStore {
   return {
+    pause: async (ms) => {
+      await new Promise((resolve) => setTimeout(resolve, ms));
+      signal?.throwIfAborted();
+    },
     commit: (request) => client.request(KvService.txn, request),
     getKey: async (key) => (await client.request(KvService.range, { key })).kvs[0] ?? null,
   };
