@@ -81,6 +81,10 @@ Kubernetes is replaced with its checksum. A common name has at most 64 bytes.
 {{ .Values.auth.existingSecret | default (printf "%s-root" (include "conclave.name" .)) }}
 {{- end -}}
 
+{{- define "conclave.rootSecretEntry" -}}
+{{ include "conclave.rootSecret" . }}/{{ .Values.auth.passwordKey }}
+{{- end -}}
+
 {{- define "conclave.discoverySecret" -}}
 {{ .Values.discovery.existingSecret | default (printf "%s-discovery" (include "conclave.name" .)) }}
 {{- end -}}

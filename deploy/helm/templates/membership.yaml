@@ -28,5 +28,13 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   {{- include "conclave.metadata" (list . "-membership" "member") | nindent 2 }}
+  {{- /* validate.yaml checks a reinstallation against it. Without `lookup`, only the scale-down Job would read the old copy. */}}
+  {{- if include "conclave.seesCluster" . }}
+  annotations:
+    helm.sh/resource-policy: keep
+  {{- end }}
 data:
   {{- include "conclave.membership" . | trim | nindent 2 }}
+  {{- if .Values.auth.enabled }}
+  root-secret: {{ include "conclave.rootSecretEntry" . | quote }}
+  {{- end }}

@@ -510,6 +510,7 @@ testWithPrograms(
       }
       await checkRepeatedApply(server);
       await checkDefaults(server);
+      await checkReinstallation(server);
       await checkUpgrades(server);
       await checkAdvertising(server);
       await checkUnsafeRestarts(server);
@@ -568,17 +569,47 @@ async function checkDefaults(server: ApiServer): Promise<void> {
   expect(await settingsAfter('open', stated({ members: { extraEnv } }))).toEqual([]);
   expect(await settingsAfter('open', {})).toEqual([]);
 
+  await createClaim(server, 'data-kept-conclave-0');
+  expect((await upgradeRelease('kept', {})).stderr).toContain("the members' volumes exist");
+  const restored = await upgradeRelease('restored', { backup: { restoreFrom: 's3://bucket/old' } });
+  expect(restored.stderr).toContain('continues the data of another cluster');
+}
+
+async function createClaim(server: ApiServer, name: string): Promise<void> {
   const file = join(directory, 'claim.json');
   const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
-  const metadata = { name: 'data-kept-conclave-0', namespace: 'data' };
+  const metadata = { name, namespace: 'data' };
   writeFileSync(
     file,
     JSON.stringify({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec }),
   );
   await server.reported('create', '-f', file);
-  expect((await upgradeRelease('kept', {})).stderr).toContain("the members' volumes exist");
-  const restored = await upgradeRelease('restored', { backup: { restoreFrom: 's3://bucket/old' } });
-  expect(restored.stderr).toContain('continues the data of another cluster');
+}
+
+/** While a volume of an uninstalled release exists, values with which its cluster cannot resume are refused. */
+async function checkReinstallation(server: ApiServer): Promise<void> {
+  const closed = { tls: { enabled: true }, auth: { enabled: true } };
+  const error = async (values: object): Promise<string> => {
+    const { stderr } = await upgradeRelease('again', stated(values), '--dry-run=server');
+    return /^Error: .*/ms.exec(stderr)?.[0] ?? '';
+  };
+  expect(await upgradeRelease('again', {})).toMatchObject({ code: 0 });
+  const target = ['--kubeconfig', join(directory, 'api/kubeconfig'), '--namespace', 'data'];
+  const env = { HOME: directory, ...RARE_GC };
+  expect(await run('helm', ['uninstall', 'again', ...target], { env })).toMatchObject({ code: 0 });
+  expect(await error({ members: { replicas: 1 } })).toBe('');
+
+  await createClaim(server, 'data-again-conclave-2');
+  const password = 'auth.enabled=true with the root password in the Secret again-conclave-root';
+  for (const [values, message] of [
+    [{}, `needs tls.enabled=true and ${password}`],
+    [{ ...closed, members: { replicas: 1 } }, 'needs members.replicas=3.'],
+    [{ ...closed, auth: { enabled: true, existingSecret: 'other' } }, `needs ${password}`],
+    [{ ...closed, clusterDomain: 'other.local' }, 'clusterDomain cannot change'],
+  ] as const) {
+    expect(await error(values)).toContain(message);
+  }
+  expect(await error({ ...closed, members: { replicas: 5 } })).toBe('');
 }
 
 /** The release has been installed, and upgraded since. */

@@ -1,11 +1,13 @@
 /** The scenarios that lose volumes. Each follows the steps in docs/guides/operators/helm.md. */
 import * as assert from 'node:assert/strict';
 import { KvService } from '@conclave/wire';
+import { codeBlocks } from '../../../../apps/e2e/src/testing/doc-blocks.js';
 import { followClientAdvice } from '../../../../apps/e2e/src/testing/recovery/follow-advice.js';
 import { messageOf } from '../../../command.js';
 import { seconds, until } from '../engine.js';
 import { MEMBERS, NAME, type Release, WAIT_S, isReady } from './release.js';
 
+const GUIDE = 'docs/guides/operators/helm.md';
 const STOP_S_MAX = 90;
 const PODS = [0, 1, 2].map((ordinal) => `${NAME}-${ordinal}`);
 
@@ -145,9 +147,10 @@ export async function restoreFile(release: Release): Promise<string> {
   const { namespace } = release;
   const [first = '', ...others] = PODS;
   await release.ledger.stop();
-  await release.conclavectl('snapshot', 'save', '/tmp/today.backup');
   const file = `${namespace.directory}/today.backup`;
-  await namespace.kubectl('cp', `${first}:/tmp/today.backup`, file);
+  const [save = ''] = codeBlocks(GUIDE, 'sh', 'Save a backup file');
+  for (const line of save.trim().split('\n'))
+    await runPrinted(release, line.replace(' today.backup', ` ${file}`));
   await release.conclavectl('put', 'mistake', '1');
   const command = 'conclavectl recover restore - --accept live-quorum,lost-writes < /tmp/copy';
   const prepareIn = async (pod: string): Promise<string> => {
@@ -224,6 +227,20 @@ export async function volumesReturn(release: Release): Promise<string> {
     (await release.conclavectl('doctor').catch(messageOf)).includes('backup-forked'),
   );
   return restore(release);
+}
+
+/** Installs the release again on its volumes. Values that cannot resume the cluster are refused. */
+export async function keptVolumes(release: Release): Promise<string> {
+  await release.ledger.stop();
+  await uninstall(release, 'keep');
+  const refuses = (set: string, message: RegExp) =>
+    assert.rejects(release.submit({}, undefined, ['--no-hooks', `--set=${set}`]), message);
+  await refuses('members.replicas=1', /needs members.replicas=3/);
+  if (release.usesTls) await refuses('tls.enabled=false', /needs tls.enabled=true/);
+  if (release.isSecure) await refuses('auth.existingSecret=other', /Secret root-password/);
+  const time = await seconds(() => release.apply({}));
+  await resume(release);
+  return `the cluster resumes after ${time} s`;
 }
 
 /** Installs an empty release under the same name. With a backup, that requires another URL. */

@@ -9,6 +9,7 @@ import { messageOf } from '../../../command.js';
 import { seconds, until } from '../engine.js';
 import {
   advice,
+  keptVolumes,
   lostQuorum,
   missingVolumes,
   reinstall,
@@ -68,6 +69,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'missing-volumes': { run: missingVolumes, skips: lacksBackup },
   restore: { run: restore, skips: lacksBackup },
   'volumes-return': { run: volumesReturn, skips: lacksBackup },
+  'kept-volumes': { run: keptVolumes },
   reinstall: { run: reinstall },
   'wipe-large': { run: wipeLarge },
 };
