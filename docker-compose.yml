@@ -26,7 +26,7 @@ services:
     environment:
       CONCLAVE_DISCOVERY_INITIAL_TOKENS: ${CONCLAVE_TOKEN:-conclave-compose}=3
       CONCLAVE_DISCOVERY_TOKEN_TTL: '0'
-    ports: ['127.0.0.1:${DISCOVERY_PORT:-8087}:8087']
+    ports: ['${DISCOVERY_PUBLISH_ADDRESS:-127.0.0.1}:${DISCOVERY_PORT:-8087}:8087']
     volumes: ['discovery-data:/data', 'gateway-defaults:/gateway-defaults:ro']
 
   # The members store the data. No service may depend on one, because `docker compose up SERVICE` also recreates the

@@ -147,13 +147,26 @@ services:
     # It records the project's name in this directory, regardless of its owner.
     user: '0'
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
-    command: [conclavectl, compose, setup-stack]
+    # A token is the discovery service's only credential, so publishing it requires TLS and a random token.
+    command:
+      - sh
+      - -ec
+      - |
+        case $$DISCOVERY_PUBLISH_ADDRESS in '' | 127.* | ::1 | '[::1]') exec conclavectl compose setup-stack ;; esac
+        refuse() { echo "Error: DISCOVERY_PUBLISH_ADDRESS=$$DISCOVERY_PUBLISH_ADDRESS would $$1; remove it from .env until you have $$2" >&2; exit 1; }
+        test "$$IS_SECURE" = true || refuse 'send tokens without TLS' 'completed "Enable TLS" in docs/getting-started/docker-compose.md'
+        conclavectl compose setup-stack
+        test "$$TOKEN" != conclave-compose || test ! -e "$$STACK_TOKEN_FILE" || TOKEN=$$(cat "$$STACK_TOKEN_FILE")
+        test $${#TOKEN} -ge 32 ||
+          refuse "let other hosts guess this stack's discovery token" 'set CONCLAVE_TOKEN to the output of `openssl rand -hex 16`, and run: sh deploy/rolling-update.sh'
     secrets: [nats-token, grafana-password]
     environment:
       <<: [*no-backup, *published]
       # Compose does not recreate a container if only the path of a secret has changed.
       SECRET_FILES: ${NATS_TOKEN_FILE:-} ${GRAFANA_PASSWORD_FILE:-}
       STACK_TOKEN_FILE: *token-file
+      TOKEN: ${CONCLAVE_TOKEN:-conclave-compose}
+      DISCOVERY_PUBLISH_ADDRESS: ${DISCOVERY_PUBLISH_ADDRESS:-}
       PROJECT_NAME: ${COMPOSE_PROJECT_NAME:-}
       HOST_DIRECTORY: ${PWD:-}
 

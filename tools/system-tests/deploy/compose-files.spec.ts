@@ -1,3 +1,7 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { parse } from 'yaml';
 import { ROOT, readText } from '../../workspace/files.js';
 
@@ -59,4 +63,45 @@ test('the peer network is trusted only while it is private and the gateways may 
     const { ports, networks } = servicesOf('docker-compose.yml')[`node${number}`];
     expect({ ports, networks }).toEqual({});
   }
+});
+
+test('PUBLISH_ADDRESS does not publish the discovery service', () => {
+  expect(servicesOf('docker-compose.yml').discovery.ports).toEqual([
+    expect.stringMatching(/^\$\{DISCOVERY_PUBLISH_ADDRESS:-127\.0\.0\.1\}:/),
+  ]);
+});
+
+const RANDOM_TOKEN = '0123456789abcdef'.repeat(2);
+const PUBLISHED = { DISCOVERY_PUBLISH_ADDRESS: '0.0.0.0', IS_SECURE: 'true' };
+
+test.each([
+  [{}, /^set up\n$/],
+  [{ DISCOVERY_PUBLISH_ADDRESS: '[::1]' }, /^set up\n$/],
+  [{ ...PUBLISHED, GENERATED: RANDOM_TOKEN }, /^set up\n$/],
+  [{ ...PUBLISHED, TOKEN: RANDOM_TOKEN }, /^set up\n$/],
+  [{ ...PUBLISHED, IS_SECURE: '', PUBLISH_WITHOUT_AUTH: 'true' }, /^Error: .*without TLS/],
+  [{ ...PUBLISHED, IS_SECURE: 'optional' }, /^Error: .*without TLS/],
+  [PUBLISHED, /Error: .*set CONCLAVE_TOKEN/],
+  [{ ...PUBLISHED, GENERATED: RANDOM_TOKEN, TOKEN: 'prod' }, /Error: .*set CONCLAVE_TOKEN/],
+])('setup publishes discovery only with TLS and a random token: %j', (variables, expected) => {
+  const [shell, flags, script] = servicesOf('deploy/compose/base.yml').setup.command;
+  const directory = mkdtempSync(join(tmpdir(), 'conclave-setup-'));
+  // The command is a file, because `exec` does not run a function.
+  const stub = `
+    echo 'echo set up; test -z "$GENERATED" || echo "$GENERATED" > token' > conclavectl
+    chmod +x conclavectl
+    exec 2>&1`;
+  const defaults = {
+    PATH: `.:/usr/bin:/bin`,
+    TOKEN: 'conclave-compose',
+    STACK_TOKEN_FILE: 'token',
+  };
+  const { stdout, status } = spawnSync(shell, [flags, `${stub}\n${script.replaceAll('$$', '$')}`], {
+    cwd: directory,
+    env: { ...defaults, ...variables },
+    encoding: 'utf8',
+  });
+  rmSync(directory, { recursive: true });
+  expect(stdout).toMatch(expected);
+  expect(status).toBe(stdout.includes('Error') ? 1 : 0);
 });

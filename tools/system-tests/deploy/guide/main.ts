@@ -180,6 +180,7 @@ async function testGuide(flags: Flags): Promise<void> {
     await stack.ledger.stop();
     if (!flags.keep) {
       await project.destroy();
+      await docker('volume', 'rm', '-f', stack.credentialsVolume);
       await docker('image', 'rm', '-f', `${project.name}:previous`, `${project.name}:current`);
       if (!process.exitCode) fs.rmSync(directory, { recursive: true });
     }

@@ -2,10 +2,12 @@
 import * as assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { codeBlocks } from '../../../../apps/e2e/src/testing/doc-blocks.js';
 import { httpGet } from '../../../../apps/e2e/src/testing/process.js';
 import { issueCredentials } from '../compose-withdrawal.js';
 import { docker, until } from '../engine.js';
-import type { Stack } from './stack.js';
+import { bootstrapAnother } from './second-cluster.js';
+import { GUIDE, type Stack } from './stack.js';
 
 export interface Section {
   run(stack: Stack, heading: string): Promise<void>;
@@ -46,6 +48,30 @@ async function enableTls(stack: Stack, heading: string): Promise<void> {
   await stack.conclavectl('user add root --no-password');
   await stack.conclavectl('auth enable');
   assert.match(await stack.conclavectl('auth status'), /Authentication Status: true/);
+}
+
+async function giveCredentials(stack: Stack, heading: string): Promise<void> {
+  const { credentialsVolume: volume, directory, project } = stack;
+  const [access = '', override = ''] = codeBlocks(GUIDE, 'yaml', heading);
+  const write = (name: string, text: string) => fs.writeFileSync(path.join(directory, name), text);
+  write('access.yml', access);
+  await stack.follow(heading);
+  const put = (key: string) =>
+    stack.shell(
+      `docker run --rm --network ${project.name}_clients -v ${volume}:/c:ro -w /c ${stack.get('CONCLAVE_IMAGE')} ` +
+        `conclavectl put ${key} hello --endpoints https://conclave:2379 --cacert ca.crt --cert user.crt --key user.key`,
+    );
+  assert.equal(await put('app/greeting'), 'OK');
+  await assert.rejects(put('greeting'), /permission denied/);
+
+  const files = stack.get('COMPOSE_FILE');
+  write('credentials.yml', override.replaceAll('app-credentials', volume));
+  stack.set('COMPOSE_FILE', `${files}:credentials.yml`);
+  await stack.shell('docker compose up -d --wait renewal');
+  await until('the credentials are renewed', 60, async () =>
+    assert.doesNotMatch(await stack.follow(heading), /renewed only if/),
+  );
+  stack.set('COMPOSE_FILE', files);
 }
 
 async function revoke(stack: Stack, heading: string): Promise<void> {
@@ -175,6 +201,8 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
     isOutage: true,
   },
   'Enable TLS': { run: enableTls },
+  'Give a service its credentials': { run: giveCredentials },
+  'Bootstrap another cluster': { run: bootstrapAnother },
   'Revoke a certificate': { run: revoke },
   'Protect the change feed': { run: protectFeed },
   'Replace the CA': { run: replaceCa },

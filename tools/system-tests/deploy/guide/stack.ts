@@ -13,7 +13,7 @@ import { getOnNewConnection } from '../compose-withdrawal.js';
 import { Project, run, until } from '../engine.js';
 import { type ClientSecrets, Ledger } from '../ledger.js';
 
-const GUIDE = 'docs/getting-started/docker-compose.md';
+export const GUIDE = 'docs/getting-started/docker-compose.md';
 /** About 30 writes per second, so that the data stays small during a long run. */
 const WRITE_PAUSE_MS = 250;
 /** A script that hangs fails after this time, with its output. */
@@ -32,6 +32,8 @@ export const DEFAULT_PORTS = {
 export class Stack {
   readonly directory = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-guide-'));
   readonly project = new Project(`conclave-guide-${process.pid}`, {}, this.directory);
+  /** Replaces the guide's `app-credentials`, which may be in use on this machine. */
+  readonly credentialsVolume = `${this.project.name}-app`;
   readonly ledger: Ledger;
   readonly profiles = new Set<string>();
   /** No gateway may accept these again. */
@@ -41,6 +43,8 @@ export class Stack {
   /** The time of the first message. One stream continues through every upgrade and restore. */
   #feedStart: string | undefined;
   isFeedSecure = false;
+  /** An address at which containers of other networks reach this machine. */
+  hostAddress = '';
   #secrets: ClientSecrets | null = null;
   readonly #variables = new Map<string, string>();
 
@@ -65,6 +69,20 @@ export class Stack {
     return `127.0.0.1:${this.#variables.get(port)}`;
   }
 
+  get(name: string): string {
+    return this.#variables.get(name) ?? '';
+  }
+
+  /** Replaces the guide's addresses with those of this stack. */
+  localize(text: string): string {
+    for (const [name, port] of Object.entries(DEFAULT_PORTS)) {
+      text = text.replaceAll(`127.0.0.1:${port}`, `127.0.0.1:${this.get(name)}`);
+    }
+    return text
+      .replaceAll(':8087/', `:${this.get('DISCOVERY_PORT')}/`)
+      .replaceAll('10.0.0.9', this.hostAddress);
+  }
+
   /** Edits `.env`. Profiles are added to the earlier ones. */
   set(name: string, value: string): void {
     const isProfile = name === 'COMPOSE_PROFILES';
@@ -76,16 +94,14 @@ export class Stack {
 
   /** Applies the section's block of settings with this index. */
   configure(heading: string, index = 0): void {
-    const block = codeBlocks(GUIDE, 'dotenv', heading)[index] ?? '';
+    const block = this.localize(codeBlocks(GUIDE, 'dotenv', heading)[index] ?? '');
     for (const [, name = '', value = ''] of block.matchAll(/^(\w+)=(.*)$/gm)) this.set(name, value);
   }
 
   /** Runs the section's shell block with this index, and returns its output. */
   async follow(heading: string, index = 0): Promise<string> {
-    let script = codeBlocks(GUIDE, 'sh', heading)[index] ?? '';
-    for (const [name, port] of Object.entries(DEFAULT_PORTS)) {
-      script = script.replaceAll(`127.0.0.1:${port}`, `127.0.0.1:${this.#variables.get(name)}`);
-    }
+    let script = this.localize(codeBlocks(GUIDE, 'sh', heading)[index] ?? '');
+    script = script.replaceAll('app-credentials', this.credentialsVolume);
     // `doctor` exits with 1 if there are warnings.
     script = script.replace(/doctor$/m, '$& || test $? = 1');
     const { interruptMs } = this;
