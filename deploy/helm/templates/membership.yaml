@@ -1,6 +1,8 @@
 {{/*
 Everything that depends on the number of members. Pods read it when they start, so scaling changes no pod
 template. Otherwise, a scale-up would restart the running members while new ones are changing the quorum.
+
+An unused key is empty rather than absent, because Helm 3 would keep its old value when it adopts a kept copy.
 */}}
 {{- define "conclave.membership" -}}
 {{- $name := include "conclave.name" . -}}
@@ -13,13 +15,11 @@ template. Otherwise, a scale-up would restart the running members while new ones
 {{- end }}
 size: {{ len $names | quote }}
 initial-cluster: {{ join "," $peers | quote }}
-{{- if .Values.tls.enabled }}
 {{- /* Stops a rollback to a revision without TLS; see scale-down-job.yaml. */}}
-requires-tls: {{ not .Values.tls.allowPlaintext | quote }}
-{{- end }}
+requires-tls: {{ ternary (not .Values.tls.allowPlaintext) "" .Values.tls.enabled | quote }}
 {{- /* For each smaller size, the members that scale-down-job.yaml removes to reach it. */}}
-{{- range untilStep 1 (len $names) 1 }}
-remove-for-size-{{ . }}: {{ slice $names . | reverse | join "," | quote }}
+{{- range untilStep 1 9 1 }}
+remove-for-size-{{ . }}: {{ slice $names (min . (len $names)) | reverse | join "," | quote }}
 {{- end }}
 {{- end -}}
 
@@ -35,6 +35,4 @@ metadata:
   {{- end }}
 data:
   {{- include "conclave.membership" . | trim | nindent 2 }}
-  {{- if .Values.auth.enabled }}
-  root-secret: {{ include "conclave.rootSecretEntry" . | quote }}
-  {{- end }}
+  root-secret: {{ ternary (include "conclave.rootSecretEntry" .) "" .Values.auth.enabled | quote }}

@@ -22,7 +22,7 @@
 {{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name .) }}{{ $hasVolumes = true }}{{ end -}}
 {{- end -}}
 {{- $needed := list -}}
-{{- if and (hasKey $kept "requires-tls") (not $tls.enabled) }}{{ $needed = append $needed "tls.enabled=true" }}{{ end -}}
+{{- if and (get $kept "requires-tls") (not $tls.enabled) }}{{ $needed = append $needed "tls.enabled=true" }}{{ end -}}
 {{- if lt (int .Values.members.replicas) (int $kept.size) }}{{ $needed = append $needed (printf "members.replicas=%s" $kept.size) }}{{ end -}}
 {{- with get $kept "root-secret" -}}
 {{- if or (not $.Values.auth.enabled) (ne . (include "conclave.rootSecretEntry" $)) -}}
