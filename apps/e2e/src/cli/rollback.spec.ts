@@ -157,8 +157,8 @@ test('an import that fails reports that it has written keys', async () => {
     return system.conclavectl('import - --max-txn-ops 3'.split(' '), lines.join(''));
   };
   const { code, stderr } = await importOf(0);
-  expect([code, stderr]).toEqual([1, expect.stringContaining('stopped after it wrote 2 keys')]);
-  expect((await importOf(5)).stderr).not.toContain('stopped after');
+  expect([code, stderr]).toEqual([1, expect.stringContaining('stopped: 2 keys written')]);
+  expect((await importOf(5)).stderr).not.toContain('stopped');
 });
 
 test('the undo command deletes a restored leased key, but no later registration', async () => {

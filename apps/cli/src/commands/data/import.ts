@@ -96,13 +96,14 @@ async function importKeys(
   const store = new RetryingImportStore(endpoints);
   const limits = { txnOps, concurrency: CONCURRENCY };
   const importer = new Importer(store, rules, limits, (key) => report('put', key));
+  const counts = { ...importer.counts, deleted: 0 };
   try {
     for await (const entry of entriesOf(input, renaming)) {
       await importer.add(entry);
       bar.show(entry.bytesRead, facts.bytes);
     }
     await importer.flush();
-    const counts = { ...importer.counts, deleted: 0 };
+    Object.assign(counts, importer.counts);
     const isEmpty = counts.written + counts.left + counts.leased === 0;
     if (others !== null) {
       const retained = entriesOf(input, renaming);
@@ -122,8 +123,9 @@ async function importKeys(
   } catch (error) {
     await importer.settle();
     bar.end();
-    const written = rules.dryRun ? 0 : importer.counts.written;
-    if (written > 0) err.print(`The import stopped after it wrote ${formatCount(written, 'key')}.`);
+    const done = { ...counts, ...importer.counts };
+    if (!rules.dryRun && done.written + done.deleted > 0)
+      err.print(`The import stopped: ${countsText(done, rules)}`);
     throw error;
   } finally {
     bar.end();

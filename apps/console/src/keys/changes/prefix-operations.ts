@@ -139,6 +139,7 @@ export async function importKeys(
     }
     await importer.flush();
   });
+  await importer.settle();
   return { ...importer.counts, examples, ...end };
 }
 
