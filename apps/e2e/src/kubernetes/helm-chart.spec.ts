@@ -150,8 +150,8 @@ withHelm(
       ];
     };
     expect(removals(five, three)).toBe('kv-conclave-4,kv-conclave-3');
-    expect(removals(three, five)).toBeUndefined();
-    expect(removals(three, three)).toBeUndefined();
+    expect(removals(three, five)).toBe('');
+    expect(removals(three, three)).toBe('');
   },
 );
 
