@@ -2,7 +2,7 @@
 Everything that depends on the number of members. Pods read it when they start, so scaling changes no pod
 template. Otherwise, a scale-up would restart the running members while new ones are changing the quorum.
 
-An unused key is empty rather than absent, because Helm 3 would keep its old value when it adopts a kept copy.
+An unused key is empty rather than absent, because Helm 3 would keep its old value when it adopts a retained ConfigMap.
 */}}
 {{- define "conclave.membership" -}}
 {{- $name := include "conclave.name" . -}}

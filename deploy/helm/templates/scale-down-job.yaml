@@ -2,11 +2,11 @@
 Removes members from the cluster before the StatefulSet deletes their pods, so that quorum is never at risk.
 
 A hook runs before the new objects are applied, so it reads the membership ConfigMap of the running release.
-That has an entry for the new size only if the cluster shrinks. Unlike `lookup`, this also works for
+Its entry for the new size is empty unless the cluster shrinks. Unlike `lookup`, this also works for
 `helm rollback` and for tools that use `helm template`, which can run the hook before the first installation.
 
-A failed upgrade can update the ConfigMap but not the StatefulSet, whose removed members then rejoin. Without
-an entry, the Job therefore looks for extra members in the member list. If the list is unavailable, it removes
+A failed upgrade can update the ConfigMap but not the StatefulSet, whose removed members then rejoin. If the
+entry is empty, the Job therefore looks for extra members in the member list. If the list is unavailable, it removes
 none, so a cluster that is down can still be upgraded.
 
 A rollback renders no template, so validate.yaml cannot reject one that turns TLS off. The Job of the target

@@ -96,22 +96,25 @@ async function importKeys(
   const store = new RetryingImportStore(endpoints);
   const limits = { txnOps, concurrency: CONCURRENCY };
   const importer = new Importer(store, rules, limits, (key) => report('put', key));
-  const counts = { ...importer.counts, deleted: 0 };
+  let [deleted, leasedOthers] = [0, 0];
+  const currentCounts = (): ImportCounts => {
+    const { written, left, leased } = importer.counts;
+    return { written, left, leased: leased + leasedOthers, deleted };
+  };
   try {
     for await (const entry of entriesOf(input, renaming)) {
       await importer.add(entry);
       bar.show(entry.bytesRead, facts.bytes);
     }
     await importer.flush();
-    Object.assign(counts, importer.counts);
-    const isEmpty = counts.written + counts.left + counts.leased === 0;
+    const isEmpty = Object.values(importer.counts).every((count) => count === 0);
     if (others !== null) {
       const retained = entriesOf(input, renaming);
       for await (const keys of keysNotIn(endpoints, { range: others, retained }, txnOps - 1)) {
-        const deleted = await deleteUnleased(store, keys, rules);
-        for (const key of deleted) report('delete', key);
-        counts.deleted += deleted.length;
-        counts.leased += keys.length - deleted.length;
+        const unleased = await deleteUnleased(store, keys, rules);
+        for (const key of unleased) report('delete', key);
+        deleted += unleased.length;
+        leasedOthers += keys.length - unleased.length;
       }
     }
     bar.end();
@@ -119,11 +122,12 @@ async function importKeys(
       const filter = renaming.prefix.length === 0 ? '' : ' that match --prefix';
       err.print(`Warning: the input contains no keys${filter}`);
     }
+    const counts = currentCounts();
     out.line(isJson ? JSON.stringify(counts) : countsText(counts, rules));
   } catch (error) {
     await importer.settle();
     bar.end();
-    const done = { ...counts, ...importer.counts };
+    const done = currentCounts();
     if (!rules.dryRun && done.written + done.deleted > 0)
       err.print(`The import stopped: ${countsText(done, rules)}`);
     throw error;
