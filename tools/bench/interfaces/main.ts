@@ -3,7 +3,7 @@ import { defineCommand, log, selection } from '../../command.js';
 import { SERVER_FLAGS, conclaveProgram } from '../cluster.js';
 import {
   RESULT_FLAGS,
-  SUMMARY_PAGE,
+  DETAILS_PAGE,
   cell,
   digits,
   figuresText,
@@ -52,7 +52,7 @@ const FLAGS = {
   ...SERVER_FLAGS,
   ...RESULT_FLAGS,
 } as const;
-const PUBLICATION = tablePublication('interfaces', SUMMARY_PAGE, table);
+const PUBLICATION = tablePublication('interfaces', DETAILS_PAGE, table);
 
 export const interfaces = defineCommand(
   'Time subscribers, WebSocket, v2, discovery and the console',
