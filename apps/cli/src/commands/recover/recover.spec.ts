@@ -6,7 +6,7 @@ import { FLAG_GROUPS } from '../../../../node/src/features.js';
 import { TestCli } from '../../testing/cli.js';
 import { readMemberConfig } from './member-config.js';
 import { type BackupSource, isRestoredFrom, selectionOf } from './stage-backup.js';
-import { afterElection, checkOwnDirectory } from './survey-member.js';
+import { afterElection, checkOwnDirectory, mayHaveLeader } from './survey-member.js';
 
 const cli = new TestCli();
 let dataDir: string;
@@ -102,6 +102,27 @@ test('an empty directory is not that of a running member', () => {
     checkOwnDirectory({ name, dataDir }, { copies: [running] }, 'empty');
   expect(check('m1')).toThrow('m1 is running on /data/m1');
   expect(check('m2')).not.toThrow();
+});
+
+test.each([
+  ['reports a leader', [['m1', 1n, true]], true],
+  ['has not responded, while another has a leader', [['m2', 1n, true]], true],
+  ['has not responded, and the other has no leader', [['m2', 1n, false]], false],
+  ['has not responded, and the leader is of another cluster', [['m2', 2n, true]], false],
+  [
+    'is cut off from the leader',
+    [
+      ['m1', 1n, false],
+      ['m2', 1n, true],
+    ],
+    false,
+  ],
+])('the log of a member that %s', (_, reports, mayGrow) => {
+  const copies = reports.map(
+    ([name, clusterId, hasLeader]) =>
+      ({ type: 'running', name, clusterId, hasLeader }) as MemberCopy,
+  );
+  expect(mayHaveLeader('m1', 1n, { copies })).toBe(mayGrow);
 });
 
 test.each([

@@ -431,9 +431,11 @@ class Recovery {
     const commands = isKnown
       ? [stop, service.start({ name })].flatMap((line) => (line === null ? [] : `  ${line}`))
       : [];
-    const unknownState = mayBeRunning
-      ? ' If it is still running, stop it and repeat this command, because a new write would cancel the recovery.'
-      : '';
+    const ifRunning =
+      this.#found.seen?.last === null
+        ? 'it must be restarted'
+        : 'stop it and repeat this command, because a new write would cancel the recovery';
+    const unknownState = mayBeRunning ? ` If it is still running, ${ifRunning}.` : '';
     const state = isRunning ? ' It is still running, so it must be restarted.' : unknownState;
     const lines = [
       `${name} is prepared.${state} ${start} within an hour${isKnown ? ':' : '.'}`,

@@ -81,10 +81,8 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
   const survey = await afterElection(name, () => findCopies(sources, [], stored, backup));
   const own = copy ?? (isEmpty ? 'empty' : 'unreadable');
   checkOwnDirectory(config, survey, own);
-  const hasLeader = survey.copies.some(
-    (one) => one.type === 'running' && one.name === name && one.hasLeader,
-  );
-  const last = copy && !hasLeader ? { index: copy.lastIndex, term: copy.lastTerm } : null;
+  const isFixed = copy !== undefined && !mayHaveLeader(name, copy.clusterId, survey);
+  const last = isFixed ? { index: copy.lastIndex, term: copy.lastTerm } : null;
   const join = path.join(dataDir, 'member', 'join');
   const record = readJoinRecord({
     read: () => (fs.existsSync(join) ? fs.readFileSync(join) : null),
@@ -96,6 +94,21 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
     createdWith: copy && createdWith(record),
     configured,
   };
+}
+
+/**
+ * Whether the member's log may still be growing. If the member has not responded, the others decide: in a
+ * copy of its pod or container, its DNS name refers to the copy, although the member itself is running.
+ */
+export function mayHaveLeader(
+  name: string,
+  clusterId: bigint,
+  { copies }: Pick<Survey, 'copies'>,
+): boolean {
+  const running = copies.flatMap((one) => (one.type === 'running' ? one : []));
+  const own = running.filter((one) => one.name === name);
+  const reports = own.length > 0 ? own : running.filter((one) => one.clusterId === clusterId);
+  return reports.some(({ hasLeader }) => hasLeader);
 }
 
 /**
