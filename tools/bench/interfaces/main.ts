@@ -2,8 +2,8 @@
 import { defineCommand, log, selection } from '../../command.js';
 import { SERVER_FLAGS, conclaveProgram } from '../cluster.js';
 import {
-  RESULT_FLAGS,
   DETAILS_PAGE,
+  RESULT_FLAGS,
   cell,
   digits,
   figuresText,

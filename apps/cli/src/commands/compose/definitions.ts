@@ -11,7 +11,7 @@ export const COMPOSE_COMMANDS = localCommands('files', {
     about: `Writes compose.yml, .env, access.yml, a CA and generated secrets to DIR. Copy DIR
 to each host, and run "docker compose up -d" there. Run this command from the container image,
 which has the templates.`,
-    examples: ['compose init conclave --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --image conclave:0.7.0'],
+    examples: ['compose init conclave --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --image conclave:0.8.0'],
     words: ['dir', 'none'],
     load: async () => (await import('./init.js')).composeInit,
   },

@@ -56,7 +56,7 @@ and changes nothing if no migration is in progress.`,
     about: `Run it as root on the control plane node of the only member. It copies the data to a pod
 with IMAGE, pauses the API server, compares the hashes, and restarts the etcd pod with IMAGE and the
 API server. It keeps the previous data, and records IMAGE in the ConfigMap kubeadm-config.`,
-    examples: ['migrate kubeadm registry.example.org/conclave/etcd:0.7.0'],
+    examples: ['migrate kubeadm registry.example.org/conclave/etcd:0.8.0'],
     load: async () => (await import('./kubeadm/migrate-kubeadm.js')).migrateKubeadm,
   },
 });

@@ -1,7 +1,7 @@
 /** The etcd version reported to clients, unless `--version-override` is set. */
 export const ETCD_VERSION = '3.7.1';
 
-export const CONCLAVE_VERSION = '0.7.0';
+export const CONCLAVE_VERSION = '0.8.0';
 
 /** Defined by the bundler. */
 declare const CONCLAVE_BUILD_COMMIT: string | undefined;
