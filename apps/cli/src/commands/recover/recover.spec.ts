@@ -105,24 +105,26 @@ test('an empty directory is not that of a running member', () => {
 });
 
 test.each([
-  ['reports a leader', [['m1', 1n, true]], true],
-  ['has not responded, while another has a leader', [['m2', 1n, true]], true],
-  ['has not responded, and the other has no leader', [['m2', 1n, false]], false],
-  ['has not responded, and the leader is of another cluster', [['m2', 2n, true]], false],
-  [
-    'is cut off from the leader',
-    [
-      ['m1', 1n, false],
-      ['m2', 1n, true],
-    ],
-    false,
-  ],
+  ['reports a leader', [{ name: 'm1' }], true],
+  ['is cut off from the leader', [{ name: 'm1', hasLeader: false }, {}], false],
+  ['has not responded, while a peer has a leader', [{}], true],
+  ['has not responded, and its peer has no leader', [{ hasLeader: false }], false],
+  ['has not responded, and the leader is of another cluster', [{ clusterId: 2n }], false],
+  ['has not responded, and the leader has removed it', [{ members: [{ id: 2n }] }], false],
+  ['has not responded, and the leader has forked', [{ epochs: [{ index: 1, id: 8 }] }], false],
 ])('the log of a member that %s', (_, reports, mayGrow) => {
-  const copies = reports.map(
-    ([name, clusterId, hasLeader]) =>
-      ({ type: 'running', name, clusterId, hasLeader }) as MemberCopy,
-  );
-  expect(mayHaveLeader('m1', 1n, { copies })).toBe(mayGrow);
+  const data = {
+    clusterId: 1n,
+    members: [{ id: 1n }, { id: 2n }],
+    epochs: [{ index: 1, id: 7 }],
+    lastIndex: 9,
+    lastTerm: 2,
+    commitIndex: 9,
+  };
+  const directory = { ...data, type: 'directory', memberId: 1n } as unknown as MemberCopy;
+  const peer = { ...data, type: 'running', name: 'm2', hasLeader: true };
+  const copies = reports.map((report) => ({ ...peer, ...report }) as unknown as MemberCopy);
+  expect(mayHaveLeader('m1', directory, { copies })).toBe(mayGrow);
 });
 
 test.each([

@@ -6,9 +6,11 @@ import { NO_PROBE } from '@conclave/base';
 import { findMembers } from '@conclave/discovery/node';
 import type { InitialMember } from '@conclave/node';
 import {
+  type MemberCopy,
   type RecoveryContext,
   type SeenData,
   type Survey,
+  areForked,
   createdWith,
   quorumState,
   readJoinRecord,
@@ -81,7 +83,7 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
   const survey = await afterElection(name, () => findCopies(sources, [], stored, backup));
   const own = copy ?? (isEmpty ? 'empty' : 'unreadable');
   checkOwnDirectory(config, survey, own);
-  const isFixed = copy !== undefined && !mayHaveLeader(name, copy.clusterId, survey);
+  const isFixed = copy !== undefined && !mayHaveLeader(name, copy, survey);
   const last = isFixed ? { index: copy.lastIndex, term: copy.lastTerm } : null;
   const join = path.join(dataDir, 'member', 'join');
   const record = readJoinRecord({
@@ -97,18 +99,23 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
 }
 
 /**
- * Whether the member's log may still be growing. If the member has not responded, the others decide: in a
+ * Whether the member's log may still be growing. If the member has not responded, its peers decide: in a
  * copy of its pod or container, its DNS name refers to the copy, although the member itself is running.
  */
 export function mayHaveLeader(
   name: string,
-  clusterId: bigint,
+  directory: MemberCopy,
   { copies }: Pick<Survey, 'copies'>,
 ): boolean {
   const running = copies.flatMap((one) => (one.type === 'running' ? one : []));
   const own = running.filter((one) => one.name === name);
-  const reports = own.length > 0 ? own : running.filter((one) => one.clusterId === clusterId);
-  return reports.some(({ hasLeader }) => hasLeader);
+  const peers = running.filter(
+    (one) =>
+      one.clusterId === directory.clusterId &&
+      one.members.some(({ id }) => id === directory.memberId) &&
+      !areForked(one, directory),
+  );
+  return (own.length > 0 ? own : peers).some(({ hasLeader }) => hasLeader);
 }
 
 /**
