@@ -10,8 +10,8 @@ import {
   type RecoveryContext,
   type SeenData,
   type Survey,
-  areForked,
   createdWith,
+  isPeerOf,
   quorumState,
   readJoinRecord,
   sharesUrl,
@@ -109,12 +109,7 @@ export function mayHaveLeader(
 ): boolean {
   const running = copies.flatMap((one) => (one.type === 'running' ? one : []));
   const own = running.filter((one) => one.name === name);
-  const peers = running.filter(
-    (one) =>
-      one.clusterId === directory.clusterId &&
-      one.members.some(({ id }) => id === directory.memberId) &&
-      !areForked(one, directory),
-  );
+  const peers = running.filter((one) => isPeerOf(one, directory));
   return (own.length > 0 ? own : peers).some(({ hasLeader }) => hasLeader);
 }
 

@@ -124,6 +124,7 @@ export {
   forkedMembers,
   hasQuorumWithout,
   isMemberCopy,
+  isPeerOf,
   nameOf,
   situationOf,
   strayDirectories,

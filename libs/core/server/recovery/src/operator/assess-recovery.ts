@@ -18,7 +18,13 @@ import {
 } from '../model/timelines.js';
 import { formsQuorum, isServing, wouldHaveQuorum } from '../model/quorum.js';
 import { lossesOf, uncheckedMembers, unseenLosses, damagedRows } from './losses.js';
-import { type Situation, hasUnusableData, isMemberCopy, situationOf } from './situation.js';
+import {
+  type Situation,
+  hasUnusableData,
+  isMemberCopy,
+  isPeerOf,
+  situationOf,
+} from './situation.js';
 import { memberListConflict, memberListRemedy } from './restored-members.js';
 import type { ArchiveCopy, Copy, MemberCopy, NamedMember, Survey } from './survey.js';
 
@@ -114,12 +120,7 @@ export function quorumState(
 function belongsTo(own: MemberCopy, copy: MemberCopy, view: View): boolean {
   // The log of a running member has grown since its directory was read.
   const isRunning = view.running.some(({ name, hasLeader }) => name === view.name && hasLeader);
-  return (
-    copy.clusterId === own.clusterId &&
-    copy.members.some(({ id }) => id === own.memberId) &&
-    !areForked(copy, own) &&
-    (isRunning || !hasUnusableData(own, view.situation.copies))
-  );
+  return isPeerOf(copy, own) && (isRunning || !hasUnusableData(own, view.situation.copies));
 }
 
 function labelsOf(copies: readonly Copy[]): string {

@@ -63,6 +63,15 @@ function hasOnlyUnusableData({ id }: ListedMember, held: readonly MemberCopy[]):
   return own.length > 0 && own.every((copy) => hasUnusableData(copy, held));
 }
 
+/** Whether `copy` is of the same cluster and timeline as `own`, and lists it as a member. */
+export function isPeerOf(copy: MemberCopy, own: MemberCopy): boolean {
+  return (
+    copy.clusterId === own.clusterId &&
+    copy.members.some(({ id }) => id === own.memberId) &&
+    !areForked(copy, own)
+  );
+}
+
 /** A peer stops a member whose log lacks entries that it has acknowledged. */
 export function hasUnusableData(copy: MemberCopy, copies: readonly Copy[]): boolean {
   const isReverted = ({ acknowledged = [] }: MemberCopy): boolean =>
