@@ -16,6 +16,7 @@ import {
   isUnknown,
   reportsOf,
 } from './facts.js';
+import { sharesUrl } from './join-rule.js';
 import type { Plan } from './plan.js';
 
 const [CLUSTER, OTHER_CLUSTER] = [7n, 8n];
@@ -194,12 +195,26 @@ const VALUES: { [K in keyof Observations]: (flags: StartFlags) => readonly Obser
   ],
 };
 
+/** As in `Contacts`, a contact that runs in the configured cluster without being listed is a survivor. */
+function withSurvivors(facts: StartFacts): StartFacts {
+  const { configured, contacts = [], survivors } = facts;
+  if (configured === undefined || isUnknown(configured) || survivors.length > 0) return facts;
+  const unlisted = contacts.filter(
+    ({ peerURLs, reply }) =>
+      reply.type === 'member' &&
+      reply.clusterId === configured.clusterId &&
+      !configured.members.some((one) => sharesUrl(one.peerURLs, peerURLs)),
+  );
+  return { ...facts, survivors: unlisted.map(({ peerURLs }) => peerURLs) };
+}
+
 function* explore(facts: StartFacts): Generator<readonly [StartFacts, Plan]> {
   const decision = decideStart(facts);
   if (decision.type !== 'observe') return yield [facts, decision];
   if (decision.fact in facts) throw new Error(`${decision.fact} was requested twice`);
   for (const value of VALUES[decision.fact](facts.flags)) {
-    yield* explore({ ...facts, [decision.fact]: value });
+    const next = { ...facts, [decision.fact]: value };
+    yield* explore(decision.fact === 'contacts' ? withSurvivors(next) : next);
   }
 }
 
