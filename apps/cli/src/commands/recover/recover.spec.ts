@@ -112,6 +112,11 @@ test.each([
   ['has not responded, and the leader is of another cluster', [{ clusterId: 2n }], false],
   ['has not responded, and the leader has removed it', [{ members: [{ id: 2n }] }], false],
   ['has not responded, and the leader has forked', [{ epochs: [{ index: 1, id: 8 }] }], false],
+  [
+    'has not responded, and was forced to continue without the leader',
+    [{ memberId: 3n, members: [{ id: 1n }, { id: 3n }] }],
+    false,
+  ],
 ])('the log of a member that %s', (_, reports, mayGrow) => {
   const data = {
     clusterId: 1n,
@@ -122,7 +127,7 @@ test.each([
     commitIndex: 9,
   };
   const directory = { ...data, type: 'directory', memberId: 1n } as unknown as MemberCopy;
-  const peer = { ...data, type: 'running', name: 'm2', hasLeader: true };
+  const peer = { ...data, type: 'running', name: 'm2', memberId: 2n, hasLeader: true };
   const copies = reports.map((report) => ({ ...peer, ...report }) as unknown as MemberCopy);
   expect(mayHaveLeader('m1', directory, { copies })).toBe(mayGrow);
 });

@@ -109,7 +109,8 @@ export function mayHaveLeader(
 ): boolean {
   const running = copies.flatMap((one) => (one.type === 'running' ? one : []));
   const own = running.filter((one) => one.name === name);
-  const peers = running.filter((one) => isPeerOf(one, directory));
+  // A forced member accepts its own writes. Its former peers may still list it, but it does not list them.
+  const peers = running.filter((one) => isPeerOf(one, directory) && isPeerOf(directory, one));
   return (own.length > 0 ? own : peers).some(({ hasLeader }) => hasLeader);
 }
 
