@@ -62,8 +62,8 @@ async function v2(client: RawClient, method: string, path: string, body?: string
   const headers = { 'content-type': 'application/x-www-form-urlencoded' };
   const url = `http://${client.endpoint}/v2/keys/${path}`;
   const response = await fetch(url, { method, headers, body: body ?? null });
-  const text = await response.text();
-  if (!response.ok) throw new Error(`HTTP ${response.status}: ${text}`);
+  const { message, cause } = (await response.json()) as { message?: string; cause?: string };
+  if (!response.ok) throw new Error(`HTTP ${response.status}: ${message}: ${cause}`);
 }
 
 export const STORED_CASES = {
