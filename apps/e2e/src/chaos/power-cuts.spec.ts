@@ -307,7 +307,7 @@ async function cutContinue(lost: string, flush: number): Promise<boolean> {
         install,
         'renew @/pki',
         install,
-        'revoke @/pki alice',
+        'revoke @/pki alice --list-only',
       ]) {
         const args = line.split(' ').map((word) => word.replace('@', root));
         expect(await runApp('cli', ['certs', ...args])).toMatchObject({ code: 0 });
