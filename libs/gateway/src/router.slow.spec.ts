@@ -466,7 +466,26 @@ describe('keepalive streams', () => {
     expect(cluster.router.openCalls).toBe(0);
   });
 
-  test("ends the stream with etcd's error if a keepalive times out", () => {
+  test.each([
+    ['is slow', true],
+    ['has only just been lost', false],
+  ])('ends the stream with a timeout if the leader %s', (_name, hasQuorum) => {
+    const clock = new SeededClock(1);
+    const cluster = new FakeCluster(clock, 3, { open: () => undefined }).upAll();
+    const stream = cluster.call(KEEPALIVE);
+    stream.events.message(LeaseKeepAliveRequest.encode({ ID: 1n }));
+    clock.run(6_700);
+    expect(stream.end).toBeNull();
+    for (const m of cluster.members) m.hasQuorum = hasQuorum;
+    for (const m of cluster.members) cluster.report(m);
+    clock.run(1_000);
+    expect(stream.end).toMatchObject({
+      code: Status.UNAVAILABLE,
+      text: 'etcdserver: request timed out',
+    });
+  });
+
+  test("ends the stream with etcd's error if a keepalive times out without a leader", () => {
     const { clock, cluster } = setUp();
     for (const m of cluster.members) m.hasQuorum = false;
     clock.run(200);

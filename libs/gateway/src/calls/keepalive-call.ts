@@ -128,9 +128,14 @@ export class KeepAliveCall implements ServerCallEvents, MemberStreamOwner, LongS
     if (hasFailed) this.#context.probe.count('conclave_router_retries_total', 1);
   }
 
-  /** The oldest pending request timed out. */
+  /**
+   * The oldest pending request timed out. etcd's Go client retries after a timeout, but after "no leader"
+   * it stops renewing the leases of callers that require a leader.
+   */
   timerFired(): void {
-    this.ended(Status.UNAVAILABLE, EtcdError.NO_LEADER);
+    const { members, options } = this.#context;
+    const isLeaderless = members.noLeaderForMs(this.#context.now()) >= options.electionTimeoutMs;
+    this.ended(Status.UNAVAILABLE, isLeaderless ? EtcdError.NO_LEADER : EtcdError.TIMEOUT);
   }
 
   ended(code: StatusCode, message: string): void {
