@@ -96,9 +96,15 @@ export async function checkRootAccess(
   if (!isEnabling || wanted.users?.get(ROOT)?.password !== undefined) return [];
   const { connection, endpoints } = context;
   if (certificateUser(context) === ROOT && endpoints.current.startsWith('https:')) {
-    const metrics = new MetricsText(
-      (await httpGet(`${endpoints.current}/metrics`, connection))?.body ?? '',
-    );
+    const url = `${endpoints.current}/metrics`;
+    const page = await httpGet(url, connection);
+    if (page?.status !== 200) {
+      const cause = page === null ? 'did not respond' : `returned HTTP ${page.status}`;
+      return [
+        `authentication: cannot verify that root's certificate would log in, because ${url} ${cause}; try again, connect directly to a member or gateway, or add users.root.passwordFile`,
+      ];
+    }
+    const metrics = new MetricsText(page.body);
     if (metrics.value('conclave_tls_client_cert_auth', { port: 'clients' }) === 1) return [];
   }
   return [
