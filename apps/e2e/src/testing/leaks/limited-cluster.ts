@@ -14,7 +14,7 @@ const PRELOAD = join(REPO_ROOT, 'apps/e2e/src/testing/leaks/container-limit.cjs'
 const SAMPLE_MS = 20;
 /** Detects a hang. A busy machine can delay a request behind all others of a leak. */
 const DEADLINE_MS = 60_000;
-/** The same for a command or a start, which can process millions of versions. */
+/** The same for a command, a compaction or a start, which can process millions of versions. */
 const SLOW_STEP_MS = 300_000;
 
 export function heapLimit(mib: number): Record<string, string> {
@@ -106,6 +106,14 @@ export class LimitedCluster {
     });
     assert.equal(code, 0, `conclavectl ${args.join(' ')}: ${stderr}`);
     return stdout;
+  }
+
+  /** Waits for every member. With `--physical`, the call could take longer than a gateway allows. */
+  async compact(revision: number): Promise<void> {
+    await this.cli('compaction', String(revision));
+    const finished = new RegExp(`finished scheduled compaction.*"compact-revision":${revision}\\b`);
+    for (const { name, process } of this.cluster.members)
+      await until(`${name} has compacted`, () => finished.test(process.output), SLOW_STEP_MS);
   }
 
   /** The command verifies the checksum of the file. */

@@ -48,7 +48,7 @@ const SAME_KEYS = KvService.txn.request.encode(
 
 async function compact(client: RawClient, site: LimitedCluster): Promise<void> {
   const { header } = await client.range({ key: encodeUtf8('any-key') });
-  await site.cli('compaction', '--physical', String(header?.revision));
+  await site.compact(Number(header?.revision));
 }
 
 async function revokeLeases(client: RawClient): Promise<void> {
