@@ -75,6 +75,11 @@ export function retryDelayMs(context: RouterContext, tries: number): number {
   return withJitter(backoffMs(tries - 1, first, max), context.random.fraction());
 }
 
+/** Reports whether no reachable member has had a leader for an election timeout. */
+export function isLeaderless(context: RouterContext): boolean {
+  return context.members.noLeaderForMs(context.now()) >= context.options.electionTimeoutMs;
+}
+
 /** Reports whether a call on `entry` should move to `other`. */
 export function shouldMove(
   context: RouterContext,

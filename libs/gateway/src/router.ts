@@ -27,7 +27,7 @@ import {
 } from '@conclave/base';
 import type { Cache, ResponseBudget } from '@conclave/memory';
 import { EtcdError, type MethodRule, MethodRules } from '@conclave/wire';
-import { type CallRejection, OVERLOADED, type RouterContext } from './context.js';
+import { type CallRejection, OVERLOADED, type RouterContext, isLeaderless } from './context.js';
 import { MetadataInterner, forwardedMetadata, wantsLeader } from './calls/metadata.js';
 import { KeepAliveCall } from './calls/keepalive-call.js';
 import { ListSharing } from './calls/list-sharing.js';
@@ -202,9 +202,7 @@ export class Router implements CallHandler {
 
   /** Whether the members have just lost their leader. Calls then wait for the next one. */
   get #isElecting(): boolean {
-    const { members } = this.#context;
-    const leaderlessMs = members.noLeaderForMs(this.#context.now());
-    return members.leaderTerm > 0 && leaderlessMs < this.#options.electionTimeoutMs;
+    return this.#context.members.leaderTerm > 0 && !isLeaderless(this.#context);
   }
 
   /** Adds a link to a member. */

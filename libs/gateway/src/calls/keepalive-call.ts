@@ -16,7 +16,7 @@ import {
   type Timer,
 } from '@conclave/base';
 import { EtcdError } from '@conclave/wire';
-import type { LongStream, RouterContext } from '../context.js';
+import { type LongStream, type RouterContext, isLeaderless } from '../context.js';
 import { MemberStream, type MemberStreamOwner } from './member-stream.js';
 
 const METHOD = '/etcdserverpb.Lease/LeaseKeepAlive';
@@ -133,9 +133,8 @@ export class KeepAliveCall implements ServerCallEvents, MemberStreamOwner, LongS
    * it stops renewing the leases of callers that require a leader.
    */
   timerFired(): void {
-    const { members, options } = this.#context;
-    const isLeaderless = members.noLeaderForMs(this.#context.now()) >= options.electionTimeoutMs;
-    this.ended(Status.UNAVAILABLE, isLeaderless ? EtcdError.NO_LEADER : EtcdError.TIMEOUT);
+    const text = isLeaderless(this.#context) ? EtcdError.NO_LEADER : EtcdError.TIMEOUT;
+    this.ended(Status.UNAVAILABLE, text);
   }
 
   ended(code: StatusCode, message: string): void {

@@ -30,7 +30,13 @@ import {
 import { EtcdError, MaintenanceService, type MethodRule } from '@conclave/wire';
 import { responseRevision } from '../protobuf/scanner.js';
 import { Attempt, type AttemptOwner } from './attempt.js';
-import { type LinkWaiter, type RouterContext, shouldMove, retryDelayMs } from '../context.js';
+import {
+  type LinkWaiter,
+  type RouterContext,
+  isLeaderless,
+  shouldMove,
+  retryDelayMs,
+} from '../context.js';
 import type { LinkEntry, LinkUser } from '../members/member-link.js';
 import { withAddress } from './metadata.js';
 import { classify, leavesOutcomeOpen, wantsLeaseId, withLeaseId } from './methods.js';
@@ -196,8 +202,11 @@ export abstract class RetryingCall
     const avoid = this.#attempt?.entry.linkId ?? -1;
     const entry = batch?.entry ?? members.pick(this.#rule.target, avoid, now);
     if (entry === null) {
-      const isLeaderless = members.noLeaderForMs(now) >= this.context.options.electionTimeoutMs;
-      if (this.#route.requiresLeader === true && isLeaderless && !this.#outcomeUnknown) {
+      if (
+        this.#route.requiresLeader === true &&
+        isLeaderless(this.context) &&
+        !this.#outcomeUnknown
+      ) {
         return this.finish(Status.UNAVAILABLE, EtcdError.NO_LEADER);
       }
       this.#phase = 'link';
