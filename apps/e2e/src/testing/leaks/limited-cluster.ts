@@ -112,8 +112,13 @@ export class LimitedCluster {
   async compact(revision: number): Promise<void> {
     await this.cli('compaction', String(revision));
     const finished = new RegExp(`finished scheduled compaction.*"compact-revision":${revision}\\b`);
-    for (const { name, process } of this.cluster.members)
-      await until(`${name} has compacted`, () => finished.test(process.output), SLOW_STEP_MS);
+    for (const { name, process } of this.cluster.members) {
+      const hasFinished = (): boolean => {
+        assert.equal(process.exit, null, process.output);
+        return finished.test(process.output);
+      };
+      await until(`${name} has compacted`, hasFinished, SLOW_STEP_MS);
+    }
   }
 
   /** The command verifies the checksum of the file. */
