@@ -74,7 +74,7 @@ describe('EarlyCollector', () => {
 
   it.each([
     [280, 256, 0],
-    [290, 256, 2],
+    [290, 256, 3],
     [290, Infinity, 0],
   ])('at %i MiB of %d, a collection that frees little causes %i trims', (resident, hard, trims) => {
     const trim = jest.fn();
@@ -112,6 +112,29 @@ describe('EarlyCollector', () => {
     };
     new EarlyCollector(256 * MIB, memory, 256 * MIB).beforeAllocating(MIB);
     expect(collect).toHaveBeenCalledTimes(collections);
+  });
+
+  it.each([
+    [10, 0],
+    [1, 1],
+  ])('in danger, with %i MiB of young garbage, it collects fully %i times', (young, expected) => {
+    let [mib, freedMib, scavenges] = [215, 0, -Infinity];
+    const collect = jest.fn(() => 0);
+    const memory = {
+      residentBytes: () => mib * MIB,
+      anonymousBytes: () => mib * MIB,
+      oldSpaceBytes: () => 0,
+      collect,
+      scavenge: () => void (freedMib = ++scavenges >= 2 ? young : 0),
+      trim: () => void (mib -= freedMib),
+      shrinkHeap() {},
+    };
+    const collector = new EarlyCollector(256 * MIB, memory, 256 * MIB);
+    collector.beforeAllocating(MIB);
+    collect.mockClear();
+    [mib, freedMib, scavenges] = [225, 0, 0];
+    collector.beforeAllocating(MIB);
+    expect(collect).toHaveBeenCalledTimes(expected);
   });
 
   it('shrinks the heap only if a collection leaves the process in danger, and it has grown', () => {

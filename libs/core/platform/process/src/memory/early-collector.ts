@@ -72,9 +72,9 @@ export class EarlyCollector {
       this.#unscavengedBytes = 0;
       memory.scavenge();
     }
-    const hasGrown = residentBytes + bytes - this.#lowestBytes >= this.#growthBytes();
-    if (spareBytes >= 0 || !hasGrown) return spareBytes;
+    if (spareBytes >= 0 || !this.#hasGrown(residentBytes + bytes)) return spareBytes;
     const isCritical = this.#isCritical(bytes);
+    if (isCritical && this.#freesEnoughYoung(bytes)) return spareBytes;
     if (isCritical || memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
       // A process grows again after a trim, so trimming every time would cause continual collections.
       const hasFreedMuch = memory.collect() >= GROWTH_SHARE * this.#limitBytes;
@@ -83,6 +83,19 @@ export class EarlyCollector {
       this.#lowestBytes = this.#usedBytes();
     }
     return spareBytes;
+  }
+
+  /** Refused input dies young. Freeing it takes a few milliseconds, and a full collection about a hundred. */
+  #freesEnoughYoung(bytes: number): boolean {
+    this.#memory.scavenge();
+    // Another thread frees the buffers, and the next collection waits for it.
+    this.#memory.scavenge();
+    this.#memory.trim();
+    return !this.#hasGrown(this.#usedBytes() + bytes);
+  }
+
+  #hasGrown(toBytes: number): boolean {
+    return toBytes - this.#lowestBytes >= this.#growthBytes();
   }
 
   /** Returns how much the process may grow between two collections. */
