@@ -40,6 +40,15 @@ export function concatBytes(chunks: readonly Uint8Array[]): Uint8Array {
   return out;
 }
 
+/** A smaller buffer is not worth a copy. */
+const RETAINED_BYTES_MAX = 32 * 1024;
+
+/** Returns `view`, or a copy if it would retain a much larger buffer, such as the read of a socket. */
+export function detachBytes(view: Uint8Array): Uint8Array {
+  const isWasteful = view.buffer.byteLength > Math.max(RETAINED_BYTES_MAX, 2 * view.length);
+  return isWasteful ? new Uint8Array(view) : view;
+}
+
 const CHUNK = 4096;
 /** Up to this length, one call with a reused array of character codes is the fastest. */
 const SHORT = 64;

@@ -15,6 +15,7 @@ export {
   EMPTY_BYTES,
   compareBytes,
   concatBytes,
+  detachBytes,
   equalBytes,
   fromByteString,
   toByteString,

@@ -14,6 +14,7 @@ import {
   type RequestAccount,
   type RequestTicket,
   type TicketHolder,
+  detachBytes,
 } from '@conclave/base';
 import { EtcdError, copyOf } from '@conclave/wire';
 import type { CallScheduler } from './call-scheduler.js';
@@ -88,8 +89,9 @@ export class MuxServerCall
     if (this.#isFinished) return;
     this.#admit(message.length, true);
     if (this.#isFinished) return;
-    if (this.#awaitsMemory) this.#input().data(message, true);
-    else this.message(message.length <= COPY_BYTES_MAX ? copyOf(message) : message);
+    const own = message.length <= COPY_BYTES_MAX ? copyOf(message) : detachBytes(message);
+    if (this.#awaitsMemory) this.#input().data(own, true);
+    else this.message(own);
     if (this.#in === null) this.#notifyHalfClosed();
     else this.#in.finish(() => this.#notifyHalfClosed());
   }

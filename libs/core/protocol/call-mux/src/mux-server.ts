@@ -23,6 +23,7 @@ import {
   withWriteSequence,
   SMALL_REQUEST_BYTES,
   UNCOUNTED_REQUESTS,
+  detachBytes,
 } from '@conclave/base';
 import {
   EtcdError,
@@ -209,7 +210,8 @@ export class MuxServer implements FrameSocketEvents {
       if (budget.held + message.length > budget.max || !account.admits(message.length))
         return this.#refuse(callId);
       const responder = (entry.responder ??= this.#responderFor(entry.method));
-      const unaryCall = handler.handle(responder, callId, message, timeoutMs, writeSequence);
+      const own = detachBytes(message);
+      const unaryCall = handler.handle(responder, callId, own, timeoutMs, writeSequence);
       return this.#track(unaryCall, handler, timeoutMs);
     }
     const { method } = entry;

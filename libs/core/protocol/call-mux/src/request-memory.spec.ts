@@ -4,6 +4,7 @@ import {
   type RequestAccount,
   Status,
   type TicketHolder,
+  UNCOUNTED_REQUESTS,
   UNCOUNTED_TICKET,
   type UnaryHandler,
   collectUnary,
@@ -20,9 +21,11 @@ function connect(account: RequestAccount, linkBytesMax = OPTIONS.linkBytesMax) {
   const loop = new FakeEventLoop();
   const [near, far] = TestSocket.pair(loop);
   const pending: ((responseBytes: number) => void)[] = [];
+  const requests: Uint8Array[] = [];
   const unary: UnaryHandler = {
-    handle(responder, callId, { length }) {
-      const call = { callId, requestBytes: length, isFinished: false, cancel() {} };
+    handle(responder, callId, request) {
+      requests.push(request);
+      const call = { callId, requestBytes: request.length, isFinished: false, cancel() {} };
       pending.push((bytes) => responder.onResponse(call, new Uint8Array(bytes)));
       return call;
     },
@@ -37,7 +40,7 @@ function connect(account: RequestAccount, linkBytesMax = OPTIONS.linkBytesMax) {
   [near.events, far.events] = [client, server];
   for (const end of [client, server]) end.useLinkFrames();
   const results: string[] = [];
-  const send = (requestBytes: number): void => {
+  const queue = (requestBytes: number): void => {
     client.sendUnary({
       method: '/m',
       metadata: EMPTY_METADATA,
@@ -49,9 +52,13 @@ function connect(account: RequestAccount, linkBytesMax = OPTIONS.linkBytesMax) {
       onResponse: ({ length }) => void results.push(`${length}`),
       onError: (_code, text) => void results.push(text),
     });
+  };
+  /** Sends one batch. */
+  const send = (...sizes: number[]): void => {
+    for (const size of sizes) queue(size);
     loop.run();
   };
-  return { loop, far, pending, results, send };
+  return { loop, far, pending, requests, results, send };
 }
 
 test('small requests count until they end or the link closes, and may be refused', () => {
@@ -87,6 +94,25 @@ test('a larger request in one frame waits for its ticket', () => {
   loop.run();
   expect(pending).toHaveLength(1);
 });
+
+test.each([true, false])(
+  'a request does not retain its batch, if admitted at once: %s',
+  (isNow) => {
+    const holders: TicketHolder[] = [];
+    const { loop, requests, send } = connect({
+      ...UNCOUNTED_REQUESTS.account(),
+      ticket(_method, holder) {
+        holders.push(holder);
+        return { ...UNCOUNTED_TICKET, admits: (bytes) => isNow || bytes === 0 };
+      },
+    });
+    const sizes = [100, 20 * KIB, 30 * KIB, 40 * KIB];
+    send(...sizes);
+    if (!isNow) for (const holder of holders) holder.admitted();
+    loop.run();
+    expect(requests.map(({ buffer }) => buffer.byteLength)).toEqual(sizes);
+  },
+);
 
 test('refused requests leave nothing in the buffers of the link', () => {
   let isFull = true;

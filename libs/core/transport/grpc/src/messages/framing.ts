@@ -115,6 +115,12 @@ export class MessageReader {
     return message === null || this.#flag === 0 ? message : this.#inflated(message);
   }
 
+  /** Frees the bytes that have not been returned. Nothing may be pushed afterward. */
+  discard(): void {
+    this.#chunk = null;
+    this.#body = null;
+  }
+
   #inflated(message: Uint8Array): Uint8Array | null {
     const result = inflate(message, this.#max);
     if (result instanceof Uint8Array) return result;
@@ -187,8 +193,7 @@ export class MessageReader {
 
   #fail(failure: FramingFailure): false {
     this.#failure = failure;
-    this.#chunk = null;
-    this.#body = null;
+    this.discard();
     return false;
   }
 }

@@ -12,6 +12,7 @@ import {
   Status,
   type StatusCode,
   StreamedMessage,
+  detachBytes,
 } from '@conclave/base';
 
 import { type FramingFailure, MessageReader } from '../messages/framing.js';
@@ -164,6 +165,9 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
   override end(code: StatusCode, message: string): void {
     if (!this.isOpen) return;
     super.end(code, message);
+    // The stream lives until its status is written, and one iteration can refuse thousands of calls.
+    this.#unadmitted = null;
+    this.#reader.discard();
     // Any further request data is read and discarded.
     if (this.#isPaused || this.#awaitsMemory) this.#updateWindow();
   }
@@ -234,10 +238,12 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     const length = message?.length ?? reader.pendingLength;
     if (length < 0) return null;
     this.#awaitsMemory = !this.ticket.admits(message?.length ?? reader.pendingBytes, length);
-    this.#unadmitted = this.#awaitsMemory ? message : null;
-    if (this.#awaitsMemory || message === null) return null;
+    if (message === null || !this.isOpen) return null;
+    const own = detachBytes(message);
+    this.#unadmitted = this.#awaitsMemory ? own : null;
+    if (this.#awaitsMemory) return null;
     this.ticket.delivered(length);
-    return message;
+    return own;
   }
 
   #notifyHalfClosed(): void {

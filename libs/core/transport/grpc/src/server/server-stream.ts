@@ -20,6 +20,7 @@ import {
   type RequestAccount,
   type RequestTicket,
   type TicketHolder,
+  detachBytes,
 } from '@conclave/base';
 
 import { CallOutput } from '../messages/call-output.js';
@@ -161,7 +162,7 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter, Ticket
     if (!this.ticket.admits(message.length, message.length)) return;
     if (!this.startDeadline(timeoutMs)) return;
     this.host.countMessage();
-    const call = handler.handle(this, this.id, message, timeoutMs, null);
+    const call = handler.handle(this, this.id, detachBytes(message), timeoutMs, null);
     if (this.#state === 'open') this.work = call;
   }
 

@@ -195,7 +195,6 @@ export class Wire implements ConnectionHost {
     scheduler: { yieldTo: (task) => void this.#tasks.push(task) },
     after() {},
   });
-  readonly requests = UNCOUNTED_REQUESTS;
   readonly #tasks: (() => void)[] = [];
   readonly flushes = { add: (): void => void (this.#isDirty = true) };
 
@@ -204,6 +203,7 @@ export class Wire implements ConnectionHost {
     limits: Partial<GrpcLimits> = {},
     buffers: SharedBuffers = createSharedBuffers(),
     unary: CallHandler['unary'] = () => null,
+    readonly requests = UNCOUNTED_REQUESTS,
   ) {
     this.#handler = { ...echoHandler(this.calls, () => undefined), unary };
     this.limits = grpcLimits(limits);
