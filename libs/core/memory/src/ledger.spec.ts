@@ -97,6 +97,16 @@ function tally(calls: readonly Call[]): Record<string, number> {
   return counts;
 }
 
+test('unread input gets less as the stored data grows, but always some', () => {
+  const server = new Server();
+  const limits = [0, 32, 64].map((mib) => {
+    server.stateBytes = mib * MIB;
+    server.pass(100);
+    return server.ledger.requests.unreadBytesMax / MIB;
+  });
+  expect(limits).toEqual([16, 8, 2]);
+});
+
 describe('large requests', () => {
   test('wait in order of arrival, and are refused only if the unread parts do not fit either', () => {
     const server = new Server();

@@ -17,6 +17,8 @@ const RESERVED_SHARE = 3 / 8;
 const LARGE_SHARE = 7 / 8;
 /** The backstop admits this much, so that a disk's latency is still shared by several writes. */
 export const BACKSTOP_BYTES_MIN = 2 * MIB;
+/** Unread input may take this much in addition to the room. */
+const UNREAD_SHARE = 1 / 4;
 const PLENTIFUL_BYTES = 1_024 * MIB;
 /** A longer gap between polls means that this process stalled, not the senders. */
 const POLL_MS_MAX = 500;
@@ -59,6 +61,10 @@ export class RequestBudget implements RequestMemory, TicketBook {
 
   get isPlentiful(): boolean {
     return this.#room.roomBytes >= PLENTIFUL_BYTES;
+  }
+
+  get unreadBytesMax(): number {
+    return UNREAD_SHARE * this.#room.roomBytes;
   }
 
   get freeBytes(): number {

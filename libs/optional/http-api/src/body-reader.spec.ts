@@ -20,6 +20,7 @@ test.each([
   };
   const memory = {
     isPlentiful: false,
+    unreadBytesMax: 0,
     account: () => ({ ...UNCOUNTED_REQUESTS.account(), ticket }),
   };
   const req = Object.assign(new Readable({ read() {} }), { headers: {} });

@@ -4,6 +4,8 @@ import type { StatusCode } from './status.js';
 export interface RequestMemory {
   /** Whether there is so much that clients may send large requests before they are admitted. */
   readonly isPlentiful: boolean;
+  /** How much input may wait for its turn to be read. It has no tickets yet. */
+  readonly unreadBytesMax: number;
   /** Returns the account for a new connection. It needs no closing. */
   account(): RequestAccount;
 }
@@ -52,5 +54,6 @@ export const UNCOUNTED_TICKET: RequestTicket = {
 /** For a transport without a ledger, as in the simulator. */
 export const UNCOUNTED_REQUESTS: RequestMemory = {
   isPlentiful: true,
+  unreadBytesMax: Infinity,
   account: () => ({ ticket: () => UNCOUNTED_TICKET, admits: () => true, hold() {}, free() {} }),
 };

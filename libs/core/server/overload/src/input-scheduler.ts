@@ -3,7 +3,7 @@
  * connections. Node.js would process everything that is ready before it runs anything else, which takes
  * seconds in a storm.
  */
-import { NO_PROBE, hostOf } from '@conclave/base';
+import { NO_PROBE, type RequestMemory, hostOf } from '@conclave/base';
 import type { RequestRunner, ScheduledRequest, Ticket } from './flow.js';
 import { PERIOD_MS } from './load-meter.js';
 import { RequestScheduler, type SchedulerPorts } from './request-scheduler.js';
@@ -30,6 +30,8 @@ export interface InputTask {
 }
 
 export interface InputPorts extends SchedulerPorts {
+  /** Without it, any amount of input may wait. */
+  readonly memory?: Pick<RequestMemory, 'unreadBytesMax'>;
   after(ms: number, task: () => void): void;
 }
 
@@ -45,6 +47,7 @@ export class InputScheduler {
   /** New connections and HTTP/1.1 requests, each of which may need a connection. */
   readonly #connections: RequestScheduler;
   readonly #reads: RequestScheduler;
+  #unreadBytes = 0;
   #isPollScheduled = false;
   readonly #runner: RequestRunner<QueuedTask> = {
     start: (queued) => {
@@ -89,6 +92,17 @@ export class InputScheduler {
   reportDrops(): void {
     this.#connections.report.failed('dropped new connections');
     this.#schedulePoll();
+  }
+
+  /**
+   * Counts the input that waiting reads hold in this process. If that exceeds its memory, reads run at once
+   * until it fits, because a long iteration does less harm than running out of memory.
+   */
+  countUnread(bytes: number): void {
+    this.#unreadBytes += bytes;
+    const { memory } = this.#ports;
+    if (bytes <= 0 || memory === undefined) return;
+    while (this.#unreadBytes > memory.unreadBytesMax && this.#reads.startNext());
   }
 
   /** Runs `task` now, or in a later event-loop iteration. Returns true if it has not run yet. */

@@ -139,6 +139,14 @@ export class RequestScheduler {
     else this.#enqueue(ticket);
   }
 
+  /** Starts the next request, regardless of the limits. Returns false if none waits, or one is starting. */
+  startNext(): boolean {
+    const flow = this.#isStarting ? undefined : this.#queue.peek(this.#isFair);
+    if (flow === undefined) return false;
+    this.#dequeue(flow.queue.peek() as Ticket, false, this.#ports.clock.monotonicMs());
+    return true;
+  }
+
   /** Charges the client of a request in progress for work that its size does not show. */
   charge({ ticket }: ScheduledRequest, cost: number): void {
     if (this.#isFair && ticket !== null) this.#queue.charge(ticket.flow, cost);
@@ -257,10 +265,15 @@ export class RequestScheduler {
       const isNewest = this.#isFutile && this.#options.type !== 'write';
       const ticket = flow.queue.peek(isNewest ? flow.queue.length - 1 : 0) as Ticket;
       if (!ticket.hasEnded && !this.#mayStart(ticket)) return;
-      if (this.#isFair) this.#queue.advance(flow, ticket.cost);
-      this.#queue.remove(flow, isNewest);
-      if (!ticket.hasEnded) nowMs = this.#start(ticket, nowMs);
+      nowMs = this.#dequeue(ticket, isNewest, nowMs);
     }
+  }
+
+  /** Starts a request of the flow that is next, unless it has ended. Returns the time afterward. */
+  #dequeue(ticket: Ticket, isNewest: boolean, nowMs: number): number {
+    if (this.#isFair) this.#queue.advance(ticket.flow, ticket.cost);
+    this.#queue.remove(ticket.flow, isNewest);
+    return ticket.hasEnded ? nowMs : this.#start(ticket, nowMs);
   }
 
   // Ending.

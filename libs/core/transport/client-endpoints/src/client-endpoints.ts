@@ -128,7 +128,6 @@ export class ClientEndpoints {
     const { handler, view, probe, exposition } = ports;
     this.#health = new HealthHandler(view);
     this.#probe = probe;
-    this.#input = createInputScheduler(probe);
     this.#reusePort = options.reusePort ?? false;
     this.#files = ports.files;
     this.#socketCalls = ports.socketCalls ?? null;
@@ -138,6 +137,7 @@ export class ClientEndpoints {
     const meter = { probe, extensive, slowMs, nowMs: (): number => performance.now() };
     const clients = (this.#clients = ports.ledger?.clients ?? null);
     const requests = ports.ledger?.requests ?? UNCOUNTED_REQUESTS;
+    this.#input = createInputScheduler(probe, requests);
     const limits = grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits });
     const [connectionLimits, budgeted] = withBudget(limits, clients);
     const services = etcdServices(

@@ -361,7 +361,7 @@ test.each([
     ...UNCOUNTED_REQUESTS.account(),
     ticket: () => ({ ...UNCOUNTED_TICKET, admits }),
   };
-  await start({}, { isPlentiful: false, account: () => account });
+  await start({}, { isPlentiful: false, unreadBytesMax: 0, account: () => account });
   const body = JSON.stringify({ key: 'YQ==', value: 'A'.repeat(800_000) });
   const reply = post('/v3/kv/put', body, { ...headers, authorization: 'Basic YTpi' });
   const received = (): number => admits.mock.lastCall?.[0] ?? 0;

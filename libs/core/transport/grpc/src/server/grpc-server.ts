@@ -85,7 +85,7 @@ class Http2Server implements GrpcServer, ConnectionHost {
     this.#services = options.services;
     this.#shutdownMessage = options.shutdownMessage ?? 'the server is shutting down';
     this.#probe = options.probe ?? NO_PROBE;
-    this.input = options.input ?? createInputScheduler(this.#probe);
+    this.input = options.input ?? createInputScheduler(this.#probe, options.requests);
     this.requests = options.requests ?? UNCOUNTED_REQUESTS;
   }
 

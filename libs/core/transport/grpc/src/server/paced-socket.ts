@@ -5,6 +5,8 @@ import { type InputScheduler, PacedConnection, type PacedTransport } from '@conc
 
 /** A read that leaves input in the kernel is a multiple of this, the size of a full TLS record. */
 const FULL_READ_BYTES = 16 * 1024;
+/** A paused socket reads about this much more, without reporting it. */
+const READ_AHEAD_BYTES = 64 * 1024;
 
 export interface InputReceiver extends Pick<PacedTransport, 'isSuspendable' | 'setSuspended'> {
   readonly peer: { readonly address: string };
@@ -18,9 +20,11 @@ export class PacedSocket implements PacedTransport {
   unread: PacedTransport['unread'] = 'none';
   readonly #socket: Readable;
   readonly #receiver: InputReceiver;
+  readonly #input: InputScheduler;
   readonly #paced: PacedConnection;
-  /** The input of the next read. The socket is paused while this waits. */
+  /** The input of the next read. While it is small, the socket keeps reading, so that all of it counts. */
   #chunk: Buffer | null = null;
+  #countedBytes = 0;
   #isFullRead = false;
 
   static attach(socket: Readable, receiver: InputReceiver, input: InputScheduler): PacedConnection {
@@ -34,6 +38,7 @@ export class PacedSocket implements PacedTransport {
     this.address = receiver.peer.address;
     this.#socket = socket;
     this.#receiver = receiver;
+    this.#input = input;
     this.#paced = new PacedConnection(input, this);
   }
 
@@ -47,6 +52,8 @@ export class PacedSocket implements PacedTransport {
 
   close(): void {
     this.#socket.destroy();
+    this.#chunk = null;
+    this.#count();
   }
 
   #received(chunk: Buffer): void {
@@ -54,7 +61,18 @@ export class PacedSocket implements PacedTransport {
     const earlier = this.#chunk;
     this.#chunk = earlier === null ? chunk : Buffer.concat([earlier, chunk]);
     this.#isFullRead = chunk.length % FULL_READ_BYTES === 0;
-    if (earlier === null && this.#paced.received()) this.#socket.pause();
+    if (earlier === null && !this.#paced.received()) return;
+    if (this.#chunk.length >= FULL_READ_BYTES) this.#socket.pause();
+    this.#count();
+  }
+
+  #count(): void {
+    const aheadBytes = this.#socket.isPaused() ? READ_AHEAD_BYTES : 0;
+    // The rest of a chunk retains the part that has been read.
+    const bytes = this.#chunk === null ? 0 : this.#chunk.buffer.byteLength + aheadBytes;
+    const change = bytes - this.#countedBytes;
+    this.#countedBytes = bytes;
+    this.#input.countUnread(change);
   }
 
   read(isLate: boolean): number {
@@ -72,6 +90,7 @@ export class PacedSocket implements PacedTransport {
       [this.#chunk, this.unread] = [null, isLikely ? 'likely' : 'none'];
       if (socket.isPaused()) socket.resume();
     }
+    this.#count();
     return receiver.callsOpened - callsOpened;
   }
 }
