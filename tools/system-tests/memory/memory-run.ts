@@ -62,7 +62,7 @@ export class MemoryRun {
         await this.#step(`${name} at the ${path}`, (operator, results, notes) => {
           const { containers } = this;
           const server = containers[path];
-          const clients = times(CLIENTS, () => this.#connect(server));
+          const clients = times(phase.clients ?? CLIENTS, () => this.#connect(server));
           const patientClients = times(PATIENT_CLIENTS, () =>
             this.#connect(server, OPERATOR_DEADLINE_MS),
           );

@@ -48,6 +48,8 @@ export interface Phase {
   readonly store?: (operator: LoadClient, mib: number) => Promise<unknown>;
   /** Overrides how full the members are at the start. */
   readonly fullness?: number;
+  /** Overrides `CLIENTS`. */
+  readonly clients?: number;
   readonly needsAuth?: true;
   /** The history is compacted afterward, which frees the deleted keys. */
   readonly deletes?: true;
@@ -56,6 +58,7 @@ export interface Phase {
   run(load: Load): Promise<unknown>;
 }
 
+export const CLIENTS = 300;
 const KIB = 1024;
 /** Incompressible, and just below the default of `--max-request-bytes`. */
 export const LARGE = createHash('shake256', { outputLength: 1_530 * KIB }).digest();
@@ -131,6 +134,11 @@ const postsOf = (path: string, bodyOf: (i: number, random: Random) => string): P
   },
 });
 
+const mediumPut = (i: number, random: Random): { key: Buffer; value: Buffer } => ({
+  key: bytesOf(`medium/${i % 100}`),
+  value: slice(i, KIB + random.below(VALUE_BYTES)),
+});
+
 const WRITES: Record<string, Phase> = {
   'puts-grpc': bursts(1, (client, i) =>
     client.call(KvService.put, { key: bytesOf(`put/${i}`), value: LARGE }),
@@ -180,10 +188,14 @@ const WRITES: Record<string, Phase> = {
   'txns-websocket': bursts(1, (client, i, { random }) =>
     client.websocket(KvService.txn, wideTxn(i, random)),
   ),
-  medium: bursts(40, (client, i, { random }) => {
-    const value = slice(i, KIB + random.below(VALUE_BYTES));
-    return client[mixedTransport(i)](KvService.put, { key: bytesOf(`medium/${i % 100}`), value });
-  }),
+  medium: bursts(40, (client, i, { random }) =>
+    client[mixedTransport(i)](KvService.put, mediumPut(i, random)),
+  ),
+  // Together, the reads that wait for their turn would exceed the free memory.
+  connections: {
+    clients: 4 * CLIENTS,
+    ...bursts(8, (client, i, { random }) => client.call(KvService.put, mediumPut(i, random))),
+  },
   tiny: bursts(200, (client, i, { random }) => {
     const [key, transport] = [bytesOf(`tiny/${i % 100}`), mixedTransport(i)];
     if (random.chance(0.5)) return client[transport](KvService.range, { key });
@@ -220,7 +232,6 @@ const lists = (list: Request): Phase => ({
 
 /** The values add up to more than the memory limit. */
 const valuesPerClient = (mib: number): number => mib / 16;
-export const CLIENTS = 300;
 
 function storeValues(operator: LoadClient, mib: number): Promise<void> {
   return repeat(CLIENTS * valuesPerClient(mib), (i) =>
