@@ -191,7 +191,7 @@ const WRITES: Record<string, Phase> = {
   medium: bursts(40, (client, i, { random }) =>
     client[mixedTransport(i)](KvService.put, mediumPut(i, random)),
   ),
-  // Together, the reads that wait for their turn would exceed the free memory.
+  // Together, the queued reads would exceed the free memory.
   connections: {
     clients: 4 * CLIENTS,
     ...bursts(8, (client, i, { random }) => client.call(KvService.put, mediumPut(i, random))),

@@ -99,12 +99,12 @@ function tally(calls: readonly Call[]): Record<string, number> {
 
 test('unread input gets less as the stored data grows, but always some', () => {
   const server = new Server();
-  const limits = [0, 32, 64].map((mib) => {
+  const limits = [0, 16, 64].map((mib) => {
     server.stateBytes = mib * MIB;
     server.pass(100);
     return server.ledger.requests.unreadBytesMax / MIB;
   });
-  expect(limits).toEqual([16, 8, 2]);
+  expect(limits).toEqual([16, 12, 8]);
 });
 
 describe('large requests', () => {

@@ -19,6 +19,8 @@ const LARGE_SHARE = 7 / 8;
 export const BACKSTOP_BYTES_MIN = 2 * MIB;
 /** Unread input may take this much in addition to the room. */
 const UNREAD_SHARE = 1 / 4;
+/** This is enough for about 60 busy connections, and fits between the backstop and the limit. */
+const UNREAD_BYTES_MIN = 8 * MIB;
 const PLENTIFUL_BYTES = 1_024 * MIB;
 /** A longer gap between polls means that this process stalled, not the senders. */
 const POLL_MS_MAX = 500;
@@ -64,7 +66,7 @@ export class RequestBudget implements RequestMemory, TicketBook {
   }
 
   get unreadBytesMax(): number {
-    return UNREAD_SHARE * this.#room.roomBytes;
+    return Math.max(UNREAD_BYTES_MIN, UNREAD_SHARE * this.#room.roomBytes);
   }
 
   get freeBytes(): number {

@@ -4,7 +4,7 @@ import type { StatusCode } from './status.js';
 export interface RequestMemory {
   /** Whether there is so much that clients may send large requests before they are admitted. */
   readonly isPlentiful: boolean;
-  /** How much input may wait for its turn to be read. It has no tickets yet. */
+  /** How much input may wait to be read. It has no tickets yet. */
   readonly unreadBytesMax: number;
   /** Returns the account for a new connection. It needs no closing. */
   account(): RequestAccount;

@@ -23,7 +23,9 @@ export class PacedSocket implements PacedTransport {
   readonly #input: InputScheduler;
   readonly #paced: PacedConnection;
   /** The input of the next read. While it is small, the socket keeps reading, so that all of it counts. */
-  #chunk: Buffer | null = null;
+  readonly #chunks: Buffer[] = [];
+  /** Includes the part that has been read, which the rest retains. */
+  #chunksBytes = 0;
   #countedBytes = 0;
   #isFullRead = false;
 
@@ -52,42 +54,41 @@ export class PacedSocket implements PacedTransport {
 
   close(): void {
     this.#socket.destroy();
-    this.#chunk = null;
+    this.#chunks.length = this.#chunksBytes = 0;
     this.#count();
   }
 
   #received(chunk: Buffer): void {
     announcePart(chunk.length);
-    const earlier = this.#chunk;
-    this.#chunk = earlier === null ? chunk : Buffer.concat([earlier, chunk]);
+    this.#chunksBytes += chunk.length;
     this.#isFullRead = chunk.length % FULL_READ_BYTES === 0;
-    if (earlier === null && !this.#paced.received()) return;
-    if (this.#chunk.length >= FULL_READ_BYTES) this.#socket.pause();
+    if (this.#chunks.push(chunk) === 1 && !this.#paced.received()) return;
+    if (this.#chunksBytes >= FULL_READ_BYTES) this.#socket.pause();
     this.#count();
   }
 
   #count(): void {
     const aheadBytes = this.#socket.isPaused() ? READ_AHEAD_BYTES : 0;
-    // The rest of a chunk retains the part that has been read.
-    const bytes = this.#chunk === null ? 0 : this.#chunk.buffer.byteLength + aheadBytes;
+    const bytes = this.#chunks.length === 0 ? 0 : this.#chunksBytes + aheadBytes;
     const change = bytes - this.#countedBytes;
     this.#countedBytes = bytes;
     this.#input.countUnread(change);
   }
 
   read(isLate: boolean): number {
-    const [socket, receiver] = [this.#socket, this.#receiver];
+    const [socket, receiver, chunks] = [this.#socket, this.#receiver, this.#chunks];
     // A paused socket keeps reading until its buffer is full. This emits that input as one chunk.
     if (socket.readableLength > 0 && socket.isPaused() && this.unread !== 'buffered') socket.read();
-    const chunk = this.#chunk as Buffer;
+    const chunk = chunks.length === 1 ? (chunks.pop() as Buffer) : Buffer.concat(chunks.splice(0));
     const { callsOpened } = receiver;
     const bytes = receiver.process(chunk, isLate);
     if (bytes < chunk.length) {
-      [this.#chunk, this.unread] = [chunk.subarray(bytes), 'buffered'];
+      chunks.push(chunk.subarray(bytes));
+      this.unread = 'buffered';
       socket.pause();
     } else {
       const isLikely = this.#isFullRead || socket.readableLength > 0;
-      [this.#chunk, this.unread] = [null, isLikely ? 'likely' : 'none'];
+      [this.#chunksBytes, this.unread] = [0, isLikely ? 'likely' : 'none'];
       if (socket.isPaused()) socket.resume();
     }
     this.#count();
